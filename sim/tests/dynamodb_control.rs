@@ -26,18 +26,30 @@ fn body(reply: &Reply) -> Value {
     serde_json::from_slice(&reply.body).unwrap()
 }
 
+fn options(faults: &str) -> SearchOptions {
+    SearchOptions { faults: faults.parse().unwrap(), seed: 1, plans_max: 100, replay: None }
+}
+
+fn replaying(plan: &str) -> SearchOptions {
+    SearchOptions { replay: Some(plan.parse().unwrap()), ..options("all") }
+}
+
 impl Client {
     /// With the table `items`, which is created under this plan.
     fn start(plan: &str) -> Self {
+        Self::start_with(plan, options("all"), "")
+    }
+
+    fn start_with(plan: &str, search: SearchOptions, accepted: &str) -> Self {
         let text = "name: one\nabout: One node.\n\
             cluster: { nodes: 1, replication: 1, partitions: 4, metadata: true }\nexpect: { converged: true }";
         let settings = Settings {
             scenario: Scenario::parse("one", text).unwrap(),
             plan: plan.parse().unwrap(),
-            search: SearchOptions { faults: "all".parse().unwrap(), seed: 1, plans_max: 100, replay: None },
+            search,
             observe: Arc::new(|_| ()),
         };
-        let client = Self(Service::start(settings, Accepted::default()));
+        let client = Self(Service::start(settings, accepted.parse().unwrap()));
         assert_eq!(client.create(1).status, 200);
         client
     }
@@ -73,6 +85,16 @@ impl Client {
 
     fn begin(&self, plan: &str) {
         self.control("storm/begin", json!({ "plan": plan }));
+    }
+
+    /// Searches a test that returns whether it passes, and returns the report.
+    fn search(&self, mut test: impl FnMut() -> bool) -> Value {
+        let mut answer = self.control("storm/search", json!({ "name": "test" }));
+        while answer["again"] == true {
+            let failure = (!test()).then(|| json!({ "location": "test:1", "assertion": true }));
+            answer = self.control("storm/next", json!({ "failure": failure }));
+        }
+        self.control("report", json!({}))
     }
 
     fn add(&self, name: &str) -> Reply {
@@ -182,6 +204,34 @@ fn a_search_finds_a_repeated_write_without_an_assertion_and_keeps_the_clean_runs
     assert_eq!(report["findings"][0]["kinds"], json!(["late-write", "lost-response"]));
     assert_eq!(client.count("a"), 1);
     roxmltree::Document::parse(&client.0.report().junit()).unwrap();
+}
+
+#[test]
+fn a_search_that_is_cut_short_is_undecided() {
+    let verdict = |options, reads: fn(usize) -> usize| {
+        let client = Client::start_with("none", options, "");
+        let mut runs = 0;
+        let report = client.search(|| {
+            runs += 1;
+            client.add("a").status == 200 && (0..reads(runs)).all(|_| client.count("a") <= 1)
+        });
+        assert_eq!(client.0.report().junit().contains("<failure"), report["verdict"] != "holds");
+        report["verdict"].clone()
+    };
+    let stale = || options("stale-read");
+    assert_eq!(verdict(stale(), |_| 3), "holds");
+    assert_eq!(verdict(SearchOptions { plans_max: 1, ..stale() }, |_| 3), "undecided", "later calls are left");
+    assert_eq!(verdict(stale(), |run| usize::from(run == 1)), "undecided", "the read is cached");
+    assert_eq!(verdict(stale(), |run| 1 + usize::from(run == 1)), "undecided", "a second read is cached");
+    let both = || replaying("stale-read@GetItem.1,stale-read@GetItem.2");
+    assert_eq!(verdict(both(), |_| 2), "holds");
+    assert_eq!(verdict(both(), |_| 1), "undecided", "half of the plan is left");
+
+    let client = Client::start_with("none", options("none"), "");
+    assert_eq!(client.search(|| true)["verdict"], "holds");
+    client.control("storm/search", json!({ "name": "abandoned" }));
+    let report = client.control("report", json!({}));
+    assert_eq!((&report["verdict"], &report["not_fully_searched"]), (&json!("undecided"), &json!(["abandoned"])));
 }
 
 #[test]

@@ -116,10 +116,12 @@ impl World {
                 reply(answer, self.execute(control));
                 continue;
             };
+            let report = || report.lock().unwrap_or_else(PoisonError::into_inner);
+            report().begin(test.name.clone());
             let mut bench = PluginBench { world: &mut self, waiting: Some(answer), runs: 0 };
             let result = bench.search(&test, options, &mut experience).map(|result| {
                 let shown_run = result.shown_run;
-                let failure = report.lock().unwrap_or_else(PoisonError::into_inner).add(test.name, result);
+                let failure = report().add(test.name, result);
                 json!({ "again": false, "shown_run": shown_run, "failure": failure })
             });
             if let Some(answer) = bench.waiting {

@@ -25,7 +25,7 @@ Usage: storm-test vitest|jest [OPTIONS] [THE RUNNER'S ARGUMENTS]
 Example: npx storm-test vitest test/shop.test.js
 
 Exit code 0: no finding; 1: a test failed, or no fault struck; 2: bad usage;
-3: the simulator failed.`;
+3: the simulator failed; 4: a test was not fully searched.`;
 
 /** @param {number} code @param {string} message @returns {never} */
 function fail(code, message) {
@@ -114,7 +114,7 @@ async function main() {
   simulator.stdin.end();
   const report = await read();
   console.log(isJson ? JSON.stringify(report) : `\n${report.text}`);
-  process.exitCode = (code ?? 1) || (await ended)[0];
+  process.exitCode = (code ?? 1) || ((await ended)[0] ?? 3);
 }
 
 main();

@@ -49,8 +49,7 @@ module.exports = class StormEnvironment extends NodeEnvironment {
       // The tests of a file share a world.
       for (const child of describeBlock.children ?? []) child.concurrent = false;
     } else if (name === "test_started" && test !== this.#searched && !test.errors.length && !test.failing) {
-      await this.#worker.search("jest", names(test));
-      this.#searched = test;
+      if (await this.#worker.search("jest", names(test))) this.#searched = test;
     } else if (name === "test_fn_start" && !test.errors.length) {
       this.#worker.callers.beginBody();
     } else if (name === "test_fn_success" || name === "test_fn_failure") {

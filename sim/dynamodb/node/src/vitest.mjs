@@ -46,7 +46,7 @@ export default class StormRunner extends TestRunner {
   async onBeforeRunTask(test) {
     await super.onBeforeRunTask(test);
     if (test.mode !== "run" || test.fails || test.result?.state === "fail") return;
-    await worker.search("vitest", names(test));
+    if (!(await worker.search("vitest", names(test)))) return;
     Object.assign(test, { retry: Number.MAX_SAFE_INTEGER, repeats: 0 });
     // Each run adds a listener.
     setMaxListeners(0, test.context.signal);

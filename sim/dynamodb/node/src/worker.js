@@ -12,6 +12,7 @@ const { hooks, post, settings } = require("./transport.js");
 /** @typedef {{ name?: string, message?: string, stack?: string, matcherResult?: unknown }} Thrown */
 
 const MESSAGE_LENGTH_MAX = 2000;
+const SKIP_TAG = "@storm_skip";
 const BACKOFF = /@(smithy|aws-sdk)\/(core\/.*\/(retry|client)|(util|middleware)-(retry|waiter))\//;
 
 class Worker {
@@ -78,8 +79,12 @@ class Worker {
     this.#timers.add(realm.setTimeout);
   }
 
-  /** @param {"vitest" | "jest"} runner @param {string[]} names those of the test's suites, and its own */
+  /**
+   * Begins the search of a test, and returns false if it is left out.
+   * @param {"vitest" | "jest"} runner @param {string[]} names those of the test's suites, and its own
+   */
   async search(runner, names) {
+    if (names.some((name) => name.includes(SKIP_TAG))) return false;
     const file = path.relative(settings.root, this.callers.testFile);
     const pattern = `^${names.join(" ").replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`;
     const command = ["npx", "storm-test", runner, file, "-t", pattern];
@@ -87,6 +92,7 @@ class Worker {
     command.push(...settings.libraries.map((name) => `--storm-library=${name}`));
     this.#runs = [];
     await this.control("search", { name: [file, ...names].join(" > "), command });
+    return true;
   }
 
   /**

@@ -46,6 +46,10 @@ for (const runner of ["vitest", "jest"]) {
     for (const finding of report.findings) assert.deepEqual(ids(storm("project", 1, finding.replay)), [finding.id]);
   });
 
+  test(`${runner}: a test that is not fully searched does not hold`, () => {
+    assert.equal(storm("project", 4, `npx storm-test ${runner} bugs -t cached`).verdict, "undecided");
+  });
+
   test(`${runner}: a file that does not load fails the report`, (context) => {
     fs.writeFileSync("project/unloadable.test.js", 'require("./missing.js");');
     context.after(() => fs.rmSync("project/unloadable.test.js"));

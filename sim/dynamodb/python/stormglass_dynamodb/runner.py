@@ -16,6 +16,7 @@ from .endpoint import Server, StormError, World, post
 from .transport import Transport
 
 MESSAGE_LENGTH_MAX = 2_000
+EXIT_CODES = {"holds": 0, "fails": 1, "vacuous": 1, "undecided": 4}
 
 
 class Runner:
@@ -136,13 +137,13 @@ class Summary:
         self.text = ""
 
     @pytest.hookimpl(tryfirst=True, specname="pytest_sessionfinish")
-    def pytest_fail_vacuous_junit(self, session: pytest.Session) -> None:
+    def pytest_fail_own_junit(self, session: pytest.Session) -> None:
         """pytest writes its own JUnit report before the simulator ends."""
         junit = session.config.stash.get(xml_key, None)
         if junit is None or session.exitstatus != pytest.ExitCode.OK or session.config.getoption("collectonly"):
             return
         try:
-            failure = "no fault struck" if post(self.server.port, "report", {})["verdict"] == "vacuous" else None
+            failure = post(self.server.port, "report", {})["run_failure"]
         except StormError as error:
             failure = str(error)
         if failure:
@@ -163,8 +164,8 @@ class Summary:
             session.exitstatus = pytest.ExitCode.INTERNAL_ERROR
             return
         self.text = report["text"]
-        if report["verdict"] != "holds" and session.exitstatus == pytest.ExitCode.OK:
-            session.exitstatus = pytest.ExitCode.TESTS_FAILED
+        if session.exitstatus == pytest.ExitCode.OK:
+            session.exitstatus = EXIT_CODES[report["verdict"]]
 
     def pytest_terminal_summary(self, terminalreporter: Any) -> None:
         if self.text:

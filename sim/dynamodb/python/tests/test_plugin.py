@@ -19,7 +19,7 @@ def project(tmp_path, monkeypatch):
 def storm(status, *arguments):
     shutil.rmtree("out", ignore_errors=True)
     assert subprocess.call([sys.executable, "-m", "pytest", "--storm-out=out", *arguments]) == status
-    return json.loads(Path("out/findings.json").read_text()) if status <= 1 else None
+    return json.loads(Path("out/findings.json").read_text()) if Path("out/findings.json").exists() else None
 
 
 def test_each_mistake_is_one_finding_and_wrong_data_comes_first():
@@ -45,9 +45,16 @@ def test_each_mistake_is_one_finding_and_wrong_data_comes_first():
 
 
 def test_correct_code_has_no_finding():
-    report = storm(0, "test_correct.py")
+    assert storm(0, "test_correct.py", "-k", "not flaky and not remembers")["orders"] > 0
+
+
+def test_a_test_that_is_not_fully_searched_does_not_hold():
+    report = storm(4, "test_correct.py", "-k", "flaky or remembers", "--junitxml=own.xml")
+    assert (report["verdict"], report["findings"]) == ("undecided", [])
     assert report["not_repeatable"] == ["test_correct.py::test_flaky", "test_correct.py::test_remembers_its_table[1]"]
-    assert report["orders"] > 0
+    for path in ["out/junit.xml", "own.xml"]:
+        assert len(ElementTree.parse(path).findall(".//failure")) == 1
+    assert storm(4, "test_hidden.py::test_cached", "-n1")["verdict"] == "undecided"
 
 
 @pytest.mark.parametrize("workers", [[], ["-n2"]])
@@ -71,7 +78,7 @@ def test_a_run_without_a_fault_does_not_pass_and_bad_options_are_refused():
     for path in ["out/junit.xml", "own.xml"]:
         assert len(ElementTree.parse(path).findall(".//failure")) == 1
     for option in ["--storm-faults=stale", "--storm-replay=order=?", "--storm-accepted=missing", "--storm-runs=x"]:
-        storm(pytest.ExitCode.USAGE_ERROR, option)
+        assert storm(pytest.ExitCode.USAGE_ERROR, option) is None
 
 
 def test_leftovers_markers_and_caches_hide_nothing():
@@ -81,7 +88,7 @@ def test_leftovers_markers_and_caches_hide_nothing():
 
 
 def test_an_accepted_race_is_not_fully_searched():
-    report = storm(0, "test_race.py", "--storm-accept")
+    report = storm(4, "test_race.py", "--storm-accept")
     assert report["not_fully_searched"] == ["test_race.py::test_lost_update"]
     assert report["tried"] < report["possible"]
 

@@ -60,6 +60,13 @@ impl Run {
         self.trace.iter().flat_map(Exchange::faults).collect()
     }
 
+    /// Whether a fault has struck, under any of its call's names.
+    pub(crate) fn has_met(&self, fault: &Fault) -> bool {
+        self.trace.iter().any(|exchange| {
+            exchange.attempt.struck.contains(&fault.kind) && exchange.call.names().any(|name| *name == fault.call)
+        })
+    }
+
     /// The plan that repeats it.
     pub(crate) fn plan(&self) -> Plan {
         Plan { faults: Faults::only(self.faults()), seed: self.seed, order: recorded_order(&self.trace) }

@@ -12,6 +12,7 @@ use crate::text::{field, xml};
 
 const NO_FAULT: &str = "No fault struck. Faults spare the calls that fixtures and tests make themselves:\n\
                         mark a block with `faults`, or name a package with --storm-app or\n--storm-library.";
+const PARTIAL: &str = "Some tests were not fully searched. Correct the cause, or leave them out with\nstorm_skip.";
 const RUNNER_FAILED: &str = "The test runner has failed outside the searched tests: see its output.";
 
 /// What the search of one test has found.
@@ -24,7 +25,11 @@ pub(crate) struct TestResult {
     pub(crate) fails_without_faults: bool,
     pub(crate) is_unrepeatable: bool,
     pub(crate) has_race: bool,
-    pub(crate) has_untried_pairs: bool,
+    /// Whether a call did not come again when its fault was planned.
+    pub(crate) has_missed_calls: bool,
+    pub(crate) is_out_of_runs: bool,
+    /// Whether a replay has followed only a part of its plan.
+    pub(crate) has_diverged: bool,
     /// Pairs of a call site and a kind of fault.
     pub(crate) possible: usize,
     pub(crate) tried: usize,
@@ -33,9 +38,23 @@ pub(crate) struct TestResult {
 }
 
 impl TestResult {
-    fn is_partial(&self) -> bool {
-        self.is_unrepeatable || self.has_race || self.has_untried_pairs
+    /// Why the test was not fully searched.
+    fn gap(&self) -> Option<&'static str> {
+        let reasons = [
+            (self.is_unrepeatable, "equal runs gave different results"),
+            (self.has_race, "a race ends the search"),
+            (self.is_out_of_runs, "--storm-runs was reached"),
+            (self.has_missed_calls, "calls did not recur, as with a cache in memory"),
+            (self.has_diverged, "the test no longer follows the replay's plan"),
+        ];
+        reasons.into_iter().find(|(applies, _)| *applies).map(|(_, reason)| reason)
     }
+}
+
+/// Nothing if there are no names.
+fn listing<'a>(heading: &str, names: impl IntoIterator<Item = &'a str>) -> String {
+    let lines: Vec<_> = names.into_iter().map(printable).collect();
+    if lines.is_empty() { String::new() } else { format!("{heading}:\n  {}\n\n", lines.join("\n  ")) }
 }
 
 /// The findings of a test suite.
@@ -46,6 +65,8 @@ pub struct Report {
     pub(crate) has_runner_failed: bool,
     /// Several tests may have one name.
     tests: BTreeMap<String, Vec<TestResult>>,
+    /// The tests whose search has begun, and has no result.
+    unfinished: Vec<String>,
 }
 
 impl Report {
@@ -61,8 +82,14 @@ impl Report {
         finding.severity != Severity::Note && !self.is_accepted(finding)
     }
 
+    pub(crate) fn begin(&mut self, name: String) {
+        self.unfinished.push(name);
+    }
+
     /// Returns the message with which the test fails, if it does.
     pub(crate) fn add(&mut self, name: String, result: TestResult) -> Option<String> {
+        let place = self.unfinished.iter().position(|begun| *begun == name).expect("its search has begun");
+        self.unfinished.remove(place);
         let failing = result.findings.iter().filter(|finding| self.fails(finding));
         let lines: Vec<_> =
             failing.map(|finding| format!("{}\n{}", finding.title(), printable(&finding.replay))).collect();
@@ -87,6 +114,20 @@ impl Report {
         self.tests.iter().filter(|(_, results)| results.iter().any(is_wanted)).map(|(name, _)| name.as_str()).collect()
     }
 
+    /// The tests that were not fully searched, by reason.
+    fn gaps(&self) -> BTreeMap<&'static str, BTreeSet<&str>> {
+        let mut gaps = BTreeMap::<_, BTreeSet<_>>::new();
+        for (name, results) in &self.tests {
+            for reason in results.iter().filter_map(TestResult::gap) {
+                gaps.entry(reason).or_default().insert(name.as_str());
+            }
+        }
+        for name in &self.unfinished {
+            gaps.entry("the search was interrupted").or_default().insert(name.as_str());
+        }
+        gaps
+    }
+
     fn has_failed_tests(&self) -> bool {
         let has_broken_tests = !self.names(|test| test.fails_without_faults).is_empty();
         has_broken_tests || self.findings().iter().any(|finding| self.fails(finding))
@@ -96,15 +137,18 @@ impl Report {
     fn run_failure(&self) -> Option<&'static str> {
         match self.verdict() {
             Verdict::Vacuous => Some(NO_FAULT),
+            Verdict::Undecided => Some(PARTIAL),
             Verdict::Fails if !self.has_failed_tests() => Some(RUNNER_FAILED),
             _ => None,
         }
     }
 
-    /// It holds only if something was tried.
+    /// It holds only if something was tried, and every search was completed.
     pub fn verdict(&self) -> Verdict {
         if self.has_runner_failed || self.has_failed_tests() {
             Verdict::Fails
+        } else if !self.gaps().is_empty() {
+            Verdict::Undecided
         } else if self.expects_faults && self.sum(|test| test.tried + test.orders) == 0 {
             Verdict::Vacuous
         } else {
@@ -132,21 +176,12 @@ impl Report {
         for note in notes {
             text += &format!("{}\n{}\n", note.title(), field("passed", &note.events.join("\n")));
         }
-        for (heading, names) in [
-            ("Not searched, because they fail without faults:", self.names(|test| test.fails_without_faults)),
-            ("Not fully searched, because equal runs gave different results:", self.names(|test| test.is_unrepeatable)),
-            ("Not fully searched, because a race ends the search:", self.names(|test| test.has_race)),
-            (
-                "Not fully searched, because calls did not recur or --storm-runs was reached:",
-                self.names(|test| test.has_untried_pairs && !test.has_race && !test.is_unrepeatable),
-            ),
-            ("Accepted, but not found in this run:", self.unused_ids()),
-        ] {
-            if !names.is_empty() {
-                let lines: Vec<_> = names.into_iter().map(printable).collect();
-                text += &format!("{heading}\n  {}\n\n", lines.join("\n  "));
-            }
+        text +=
+            &listing("Not searched, because they fail without faults", self.names(|test| test.fails_without_faults));
+        for (reason, names) in self.gaps() {
+            text += &listing(&format!("Not fully searched, because {reason}"), names);
         }
+        text += &listing("Accepted, but not found in this run", self.unused_ids());
         text += &format!(
             "tests: {}, runs: {}, orders of competing requests: {}\npairs of call site and fault: {} tried of {} possible\n",
             self.sum(|_| 1),
@@ -155,7 +190,9 @@ impl Report {
             self.sum(|test| test.tried),
             self.sum(|test| test.possible),
         );
-        text.extend(self.run_failure().map(|reason| format!("{reason}\n")));
+        if let Some(reason) = self.run_failure() {
+            text += &format!("{reason}\n");
+        }
         let verdict = self.verdict().word().to_uppercase();
         format!("{text}{verdict}  findings: {}, accepted: {}", failing.len(), accepted.len())
     }
@@ -173,7 +210,8 @@ impl Report {
             "accepted_but_not_found": self.unused_ids(),
             "failing_without_faults": self.names(|test| test.fails_without_faults),
             "not_repeatable": self.names(|test| test.is_unrepeatable),
-            "not_fully_searched": self.names(TestResult::is_partial),
+            "not_fully_searched": self.gaps().into_values().flatten().collect::<BTreeSet<_>>(),
+            "run_failure": self.run_failure(),
             "tests": self.sum(|_| 1),
             "runs": self.sum(|test| test.runs),
             "orders": self.sum(|test| test.orders),
@@ -195,19 +233,21 @@ impl Report {
             cases.push(case(&finding.id, &content));
         }
         for (name, results) in &self.tests {
-            for result in results.iter().filter(|result| result.findings.is_empty() || result.is_partial()) {
+            for result in results.iter().filter(|result| result.findings.is_empty() || result.gap().is_some()) {
                 cases.push(match result {
                     TestResult { fails_without_faults: true, .. } => {
                         case(name, "<failure message=\"fails without faults\"/>")
                     }
                     TestResult { is_unrepeatable: true, .. } => case(name, "<skipped message=\"not repeatable\"/>"),
-                    _ if result.is_partial() => case(name, "<skipped message=\"not fully searched\"/>"),
+                    _ if result.gap().is_some() => case(name, "<skipped message=\"not fully searched\"/>"),
                     TestResult { tried: 0, orders: 0, .. } => case(name, "<skipped message=\"no fault struck\"/>"),
                     _ => case(name, ""),
                 });
             }
         }
-        cases.extend(self.run_failure().map(|reason| case("run", &format!("<failure message=\"{}\"/>", xml(reason)))));
+        if let Some(reason) = self.run_failure() {
+            cases.push(case("run", &format!("<failure message=\"{}\"/>", xml(reason))));
+        }
         let [failures, skipped] =
             ["<failure", "<skipped"].map(|tag| cases.iter().filter(|case| case.contains(tag)).count());
         format!(

@@ -13,8 +13,8 @@ use engine::world::Rng;
 
 use crate::faults::{CallName, Fault, FaultKind, Faults};
 use crate::findings::{Run, Severity};
-use crate::plan::Plan;
-use crate::trace::Exchange;
+use crate::plan::{Order, Plan};
+use crate::trace::{Exchange, recorded_order};
 
 /// How many of a site's first calls are tried singly. Its last call is tried too.
 const CALLS_MAX: usize = 6;
@@ -31,6 +31,39 @@ fn pair(fault: &Fault) -> Pair {
 /// The errors that a client is known to retry, each with the client's `User-Agent`.
 pub(super) type Retried = BTreeSet<(Pair, Option<String>)>;
 
+/// A plan to try.
+pub(super) struct Candidate {
+    pub(super) plan: Plan,
+    /// The fault for which an earlier run had an opportunity. A guess, such as a combination, has none.
+    pub(super) target: Option<Fault>,
+    /// The order of that run's requests up to the opportunity.
+    pub(super) approach: Order,
+}
+
+impl Candidate {
+    fn guess(plan: Plan) -> Self {
+        Self { plan, target: None, approach: Order::Arrival }
+    }
+
+    /// Adds a fault to those of the run that has offered it.
+    fn after(run: &Run, target: &Fault) -> Self {
+        let offers = |exchange: &Exchange| {
+            exchange.attempt.possible.contains(&target.kind) && exchange.fault(target.kind) == *target
+        };
+        let place = run.trace.iter().position(offers).expect("the run has offered the fault");
+        let faults = Faults::only(run.faults().into_iter().chain([target.clone()]));
+        Self {
+            plan: Plan::new(faults, run.seed),
+            target: Some(target.clone()),
+            approach: recorded_order(&run.trace[..=place]),
+        }
+    }
+
+    pub(super) fn is_missed_by(&self, run: &Run) -> bool {
+        self.target.as_ref().is_some_and(|target| !run.has_met(target))
+    }
+}
+
 pub(super) struct Candidates<'a> {
     allowed: &'a Faults,
     retried: &'a mut Retried,
@@ -38,8 +71,8 @@ pub(super) struct Candidates<'a> {
     pub(super) possible: BTreeMap<Pair, Vec<Fault>>,
     pub(super) tried: BTreeSet<Pair>,
     failed: BTreeMap<Pair, Severity>,
-    first_calls: VecDeque<Plan>,
-    later_calls: VecDeque<Plan>,
+    first_calls: VecDeque<Candidate>,
+    later_calls: VecDeque<Candidate>,
     combinations: usize,
 }
 
@@ -75,16 +108,16 @@ impl<'a> Candidates<'a> {
                 self.possible.insert(pair, faults);
                 continue;
             };
-            self.first_calls.push_back(plan(&faults[..1]));
+            self.first_calls.push_back(Candidate::after(run, first));
             if matches!(first.kind, FaultKind::ShortPage | FaultKind::Unprocessed) {
                 let call = CallName { number: first.call.number + 1, ..first.call.clone() };
-                self.later_calls.push_back(plan(&[first.clone(), Fault { kind: first.kind, call }]));
-                self.later_calls.push_back(Plan { seed: run.seed + 1, ..plan(&faults[..1]) });
+                self.later_calls.push_back(Candidate::guess(plan(&[first.clone(), Fault { kind: first.kind, call }])));
+                self.later_calls.push_back(Candidate::guess(Plan { seed: run.seed + 1, ..plan(&faults[..1]) }));
             }
             // How a client handles an error does not depend on the data, and one kind stands for all that repeat a write.
             if !first.kind.is_error() || matches!(first.kind, FaultKind::LostResponse | FaultKind::ReorderedWrite) {
                 let places = (1..faults.len()).filter(|place| *place < CALLS_MAX || place + 1 == faults.len());
-                self.later_calls.extend(places.map(|place| plan(&faults[place..=place])));
+                self.later_calls.extend(places.map(|place| Candidate::after(run, &faults[place])));
             }
             self.possible.insert(pair, faults);
         }
@@ -128,11 +161,12 @@ impl<'a> Candidates<'a> {
         *worst = severity.min(*worst);
     }
 
-    pub(super) fn next_plan(&mut self) -> Option<Plan> {
+    pub(super) fn next_candidate(&mut self) -> Option<Candidate> {
         // After a raised error, another call of the site may still show wrong data.
         let is_settled = |fault: &Fault| self.failed.get(&pair(fault)) == Some(&Severity::WrongData);
-        self.later_calls.retain(|plan| !plan.faults.single().iter().any(is_settled));
-        self.first_calls.pop_front().or_else(|| self.later_calls.pop_front()).or_else(|| self.combination())
+        self.later_calls.retain(|candidate| !candidate.plan.faults.single().iter().any(is_settled));
+        let single = self.first_calls.pop_front().or_else(|| self.later_calls.pop_front());
+        single.or_else(|| self.combination().map(Candidate::guess))
     }
 
     fn combination(&mut self) -> Option<Plan> {

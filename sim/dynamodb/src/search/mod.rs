@@ -10,13 +10,13 @@ mod candidates;
 
 use engine::world::Rng;
 
-use self::candidates::{Candidates, Retried};
+use self::candidates::{Candidate, Candidates, Retried};
 use crate::faults::Faults;
 use crate::findings::{Finding, Run, Test, TestResult};
 use crate::plan::{Order, Plan};
 use crate::shrink::shrink;
 use crate::snapshot::Snapshot;
-use crate::trace::lockstep_order;
+use crate::trace::{lockstep_order, recorded_order};
 
 const CONFIRMATIONS: usize = 3;
 const SEEDED_ORDERS: u64 = 6;
@@ -74,7 +74,7 @@ struct Search<'a> {
     options: &'a SearchOptions,
     candidates: Candidates<'a>,
     confirmed: &'a mut Vec<Finding>,
-    /// How many plans with faults have run.
+    /// How many plans with faults were due.
     plans: u64,
     result: TestResult,
 }
@@ -87,6 +87,15 @@ impl Search<'_> {
         self.result.tried = run.faults().len();
         self.result.possible = plan.faults.single().len().max(self.result.tried);
         self.result.orders = usize::from(plan.order != Order::Arrival && run.is_contended());
+        // A test that meets nothing of the plan only prepares the tables for the one that does.
+        let has_left_order = match (&plan.order, recorded_order(&run.trace)) {
+            (Order::Recorded(planned), Order::Recorded(actual)) => !actual.starts_with(planned),
+            _ => false,
+        };
+        let lacks_faults = plan.faults.single().iter().any(|fault| !run.has_met(fault));
+        self.result.has_diverged = self.result.findings.is_empty()
+            && self.result.tried + self.result.orders > 0
+            && (has_left_order || lacks_faults);
         Ok(())
     }
 
@@ -117,7 +126,7 @@ impl Search<'_> {
         // A search that has ended early still counts what it could have tried.
         self.candidates.learn(&clean);
         let Candidates { possible, tried, .. } = &self.candidates;
-        self.result.has_untried_pairs = possible.keys().any(|pair| !tried.contains(pair));
+        self.result.has_missed_calls |= possible.keys().any(|pair| !tried.contains(pair));
         self.result.possible = possible.len();
         self.result.tried = tried.len();
         Ok(())
@@ -189,10 +198,11 @@ impl Search<'_> {
 
     /// Returns `false` if the test has stopped passing without faults.
     fn try_faults(&mut self) -> Result<bool, String> {
-        while self.plans < self.options.plans_max {
-            let Some(plan) = self.candidates.next_plan() else { break };
-            self.plans += 1;
-            let run = self.bench.run(&plan)?;
+        while let Some(candidate) = self.candidates.next_candidate() {
+            if !self.spend_run() {
+                break;
+            }
+            let run = self.try_candidate(&candidate)?;
             self.candidates.learn(&run);
             if run.symptom().is_some() && !self.explain(run)? {
                 self.result.is_unrepeatable = true;
@@ -202,6 +212,23 @@ impl Search<'_> {
             }
         }
         Ok(true)
+    }
+
+    /// Returns `false` if the test has had all its runs.
+    fn spend_run(&mut self) -> bool {
+        self.plans += 1;
+        self.result.is_out_of_runs = self.plans > self.options.plans_max;
+        !self.result.is_out_of_runs
+    }
+
+    /// An opportunity may depend on the order of the requests, so a fault that misses gets a second run in that order.
+    fn try_candidate(&mut self, candidate: &Candidate) -> Result<Run, String> {
+        let mut run = self.bench.run(&candidate.plan)?;
+        if candidate.is_missed_by(&run) && run.symptom().is_none() {
+            run = self.bench.run(&Plan { order: candidate.approach.clone(), ..candidate.plan.clone() })?;
+        }
+        self.result.has_missed_calls |= candidate.is_missed_by(&run);
+        Ok(run)
     }
 
     /// Shrinks a run that went wrong, and returns whether it has become part of a finding.

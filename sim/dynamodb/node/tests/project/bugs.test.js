@@ -27,4 +27,6 @@ test("cached", async () => {
   if (!cached) cached = await put("cached", 1);
 });
 
+test("left out @storm_skip", () => put("skipped", 1));
+
 test("broken", () => expect(1).toBe(2));
