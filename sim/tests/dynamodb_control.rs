@@ -1,6 +1,7 @@
 //! The faults and the control API of `storm dynamodb`, without sockets. The plugins' tests are in `.ci/dynamodb/plugins`.
 
 use std::sync::Arc;
+use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json};
 use stormglass_runner::scenario::Scenario;
@@ -101,6 +102,18 @@ impl Client {
         self.send("UpdateItem", &addition(name))
     }
 
+    fn put(&self, name: &str, count: u64) {
+        let item = json!({ "id": { "S": name }, "n": { "N": count.to_string() } });
+        assert_eq!(self.send("PutItem", &json!({ "TableName": "items", "Item": item })).status, 200);
+    }
+
+    /// Makes an item's count its time of expiry.
+    fn enable_expiry(&self) {
+        let expiry =
+            json!({ "TableName": "items", "TimeToLiveSpecification": { "AttributeName": "n", "Enabled": true } });
+        assert_eq!(self.send("UpdateTimeToLive", &expiry).status, 200);
+    }
+
     fn count(&self, name: &str) -> u64 {
         let reply = self.send("GetItem", &key(name));
         assert_eq!(reply.status, 200);
@@ -163,17 +176,58 @@ fn time_ends_creation_and_staleness() {
     assert_eq!(body(&client.add("a"))["message"], "Requested resource not found");
     client.control("storm/advance", json!({ "seconds": 2 }));
     assert_eq!((client.add("a").status, client.count("a")), (200, 0));
-    std::thread::sleep(std::time::Duration::from_millis(1_100));
+    std::thread::sleep(Duration::from_millis(1_100));
     assert_eq!(client.count("a"), 1);
 }
 
 #[test]
 fn an_item_expires_by_the_applications_clock() {
     let client = Client::start("expiry@GetItem.1,expiry@GetItem.2");
-    let expiry = json!({ "TableName": "items", "TimeToLiveSpecification": { "AttributeName": "n", "Enabled": true } });
-    assert_eq!([client.send("UpdateTimeToLive", &expiry).status, client.add("a").status], [200; 2]);
+    client.enable_expiry();
+    client.put("a", 1);
     let is_there = |call| body(&client.send_with(("x-storm-call", call), "GetItem", &key("a")))["Item"].is_object();
     assert_eq!([r#"{"now": 0}"#, r#"{"now": 5}"#].map(is_there), [true, false]);
+
+    client.begin("expiry@GetItem.2");
+    client.put("a", 1);
+    assert!(is_there(r#"{"now": 0}"#));
+    client.control("storm/advance", json!({ "seconds": 5 }));
+    assert!(!is_there(r#"{"now": 0}"#), "a clock that stands still has undone the advance");
+}
+
+#[test]
+fn a_replay_has_the_recorded_pauses() {
+    let client = Client::start("none");
+    let is_stale = |plan: &str, pause_ms| {
+        client.begin(plan);
+        let before = client.count("a");
+        assert_eq!(client.add("a").status, 200);
+        std::thread::sleep(Duration::from_millis(pause_ms));
+        client.count("a") == before
+    };
+    assert!(is_stale("stale-read@GetItem.2", 150));
+    let recorded = client.control("storm/end", json!({}))["plan"].clone();
+    assert!(is_stale(recorded.as_str().unwrap(), 1_100), "{recorded}");
+    assert_eq!(client.control("storm/end", json!({}))["plan"], recorded);
+    assert!(!is_stale("stale-read@GetItem.2,pauses=0x2-1100", 0));
+}
+
+#[test]
+fn a_replay_has_the_recorded_date_unless_expiry_follows_the_applications_clock() {
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs();
+    let search = |options, until| {
+        let client = Client::start_with("none", options, "");
+        client.enable_expiry();
+        client.search(|| {
+            client.put("a", until);
+            client.count("a") == until
+        })
+    };
+    let plan = |faults, until| search(options(faults), until)["findings"][0]["plan"].as_str().unwrap().to_string();
+    assert!(plan("stale-read", now + 60).contains(",date="));
+    assert_eq!(plan("expiry", now - 60), "expiry@GetItem.1");
+    let verdict = |date| search(replaying(&format!("expiry@GetItem.1,date={date}")), 1_000)["verdict"].clone();
+    assert_eq!([900, 1_100].map(verdict), ["vacuous", "fails"]);
 }
 
 #[test]
@@ -246,6 +300,8 @@ fn invalid_calls_are_refused_and_unknown_operations_pass_through() {
         ("storm/settle", json!({ "seconds": 1 })),
         ("storm/advance", json!({ "seconds": -1 })),
         ("storm/begin", json!({ "plan": "order=1x99999999999" })),
+        ("storm/begin", json!({ "plan": "pauses=99999999999" })),
+        ("storm/begin", json!({ "plan": "date=18446744073709551615" })),
     ] {
         assert_eq!(client.post(&format!("/storm/{path}"), &[], &arguments).status, 400, "{path}");
     }
@@ -258,8 +314,8 @@ fn invalid_calls_are_refused_and_unknown_operations_pass_through() {
 
 #[test]
 fn random_plans_are_refused_or_print_as_they_parse() {
-    let pieces =
-        ["reset@Scan", "all", "expiry", "order=", "seed=", ",", ":", ".", ".1", "7", "x", "-", "é", " ", "\n", "#"];
+    let words = ["reset@Scan", "all", "expiry", "order=", "seed=", "pauses=", "date="];
+    let pieces = [&words[..], &[",", ":", ".", ".1", "7", "x", "-", "é", " ", "\n", "#"]].concat();
     let mut rng = Rng::from_seed(1);
     let mut parsed = 0;
     for _ in 0..50_000 {

@@ -97,6 +97,8 @@ pub(crate) struct Injector {
     pub(crate) date: Duration,
     /// Whether answers have that date. Otherwise they have the nodes', which is the same in every run.
     pub(crate) shows_date: bool,
+    /// Whether the endpoint has compared a time of expiry with it.
+    pub(crate) has_used_date: bool,
     elapsed: Duration,
     pub(crate) recent: Vec<RecentWrite>,
     pub(crate) creating: BTreeMap<String, Creating>,

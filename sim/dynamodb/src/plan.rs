@@ -2,14 +2,19 @@
 //!
 //! ```text
 //!   lost-response@UpdateItem:shop.py:38.1,seed=4,order=0x2-1-2-1-2
+//!   stale-read@GetItem:shop.py:34.2,pauses=0x2-350-0,date=1800000000
 //! ```
 
 use std::fmt;
 use std::str::FromStr;
+use std::time::Duration;
 
 use crate::faults::{Fault, Faults};
 
 const TURNS_MAX: usize = 100_000;
+
+/// The last second of the year 2999.
+pub(crate) const DATE_MAX: Duration = Duration::from_secs(32_503_679_999);
 
 /// In which order overlapping requests are answered.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -23,18 +28,22 @@ pub(crate) enum Order {
     Recorded(Vec<String>),
 }
 
-/// The faults of a run, and the order of its requests.
+/// The faults of a run, the order of its requests, and its clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plan {
     pub(crate) faults: Faults,
     pub(crate) seed: u64,
     pub(crate) order: Order,
+    /// The pause before each of the first requests that are not a fixture's. Later pauses are measured.
+    pub(crate) pauses: Vec<Duration>,
+    /// The date at which the run begins, if it is not the real one.
+    pub(crate) date: Option<Duration>,
 }
 
 impl Plan {
     /// Answers requests as they arrive.
     pub fn new(faults: Faults, seed: u64) -> Self {
-        Self { faults, seed, order: Order::Arrival }
+        Self { faults, seed, order: Order::Arrival, pauses: Vec::new(), date: None }
     }
 
     pub(crate) fn only(faults: impl IntoIterator<Item = Fault>) -> Self {
@@ -62,18 +71,19 @@ impl fmt::Display for Plan {
             write!(formatter, ",seed={}", self.seed)?;
         }
         match &self.order {
-            Order::Arrival => Ok(()),
-            Order::Serial => write!(formatter, ",order=serial"),
-            Order::Seeded => write!(formatter, ",order=seeded"),
-            Order::Recorded(actors) => {
-                let turn = |same: &[String]| match same {
-                    [actor] => actor.clone(),
-                    _ => format!("{}x{}", same[0], same.len()),
-                };
-                let turns: Vec<_> = actors.chunk_by(String::eq).map(turn).collect();
-                write!(formatter, ",order={}", turns.join("-"))
-            }
+            Order::Arrival => {}
+            Order::Serial => write!(formatter, ",order=serial")?,
+            Order::Seeded => write!(formatter, ",order=seeded")?,
+            Order::Recorded(actors) => write!(formatter, ",order={}", encode_repeats(actors))?,
         }
+        if !self.pauses.is_empty() {
+            let pauses_ms: Vec<_> = self.pauses.iter().map(|pause| pause.as_millis().to_string()).collect();
+            write!(formatter, ",pauses={}", encode_repeats(&pauses_ms))?;
+        }
+        if let Some(date) = self.date {
+            write!(formatter, ",date={}", date.as_secs())?;
+        }
+        Ok(())
     }
 }
 
@@ -89,6 +99,8 @@ impl FromStr for Plan {
                 Some(("order", "serial")) => plan.order = Order::Serial,
                 Some(("order", "seeded")) => plan.order = Order::Seeded,
                 Some(("order", turns)) => plan.order = Order::Recorded(parse_turns(turns)?),
+                Some(("pauses", pauses)) => plan.pauses = parse_pauses(pauses)?,
+                Some(("date", seconds)) => plan.date = Some(parse_date(seconds)?),
                 _ => faults.push(part),
             }
         }
@@ -96,20 +108,42 @@ impl FromStr for Plan {
     }
 }
 
-fn parse_turns(text: &str) -> Result<Vec<String>, String> {
-    let mut actors = Vec::new();
-    for turn in text.split('-') {
-        let (actor, count) = turn.split_once('x').unwrap_or((turn, "1"));
-        match count.parse() {
-            Ok(count @ 1..) if is_actor(actor) && count <= TURNS_MAX - actors.len() => {
-                actors.extend(std::iter::repeat_n(actor.to_string(), count));
-            }
-            _ => {
-                return Err(format!(
-                    "invalid order at `{turn}`: expected serial, seeded, or up to {TURNS_MAX} turns such as 0x2-1-2"
-                ));
-            }
-        }
+/// Joins words with `-`, and writes three equal ones as `WORDx3`.
+fn encode_repeats(words: &[String]) -> String {
+    let part = |same: &[String]| match same {
+        [word] => word.clone(),
+        _ => format!("{}x{}", same[0], same.len()),
+    };
+    words.chunk_by(String::eq).map(part).collect::<Vec<_>>().join("-")
+}
+
+/// The error is the invalid part.
+fn decode_repeats<T: Clone>(text: &str, parse: impl Fn(&str) -> Option<T>) -> Result<Vec<T>, &str> {
+    let mut values = Vec::new();
+    for part in text.split('-') {
+        let (word, count) = part.split_once('x').unwrap_or((part, "1"));
+        let count = count.parse().ok().filter(|count| (1..=TURNS_MAX - values.len()).contains(count));
+        let (value, count) = parse(word).zip(count).ok_or(part)?;
+        values.extend(std::iter::repeat_n(value, count));
     }
-    Ok(actors)
+    Ok(values)
+}
+
+fn parse_turns(text: &str) -> Result<Vec<String>, String> {
+    decode_repeats(text, |actor| is_actor(actor).then(|| actor.to_string())).map_err(|turn| {
+        format!("invalid order at `{turn}`: expected serial, seeded, or up to {TURNS_MAX} turns such as 0x2-1-2")
+    })
+}
+
+fn parse_pauses(text: &str) -> Result<Vec<Duration>, String> {
+    decode_repeats(text, |pause_ms| Some(Duration::from_millis(pause_ms.parse::<u32>().ok()?.into()))).map_err(
+        |pause| {
+            format!("invalid pauses at `{pause}`: expected up to {TURNS_MAX} times in milliseconds, such as 0x2-350-0")
+        },
+    )
+}
+
+fn parse_date(seconds: &str) -> Result<Duration, String> {
+    let date = seconds.parse().ok().map(Duration::from_secs).filter(|date| *date <= DATE_MAX);
+    date.ok_or_else(|| format!("`{seconds}` is not a date: expected the seconds since 1970, before the year 3000"))
 }

@@ -2,6 +2,7 @@
 //! Signatures are not checked.
 
 use std::collections::BTreeSet;
+use std::time::Instant;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -59,6 +60,7 @@ pub(crate) struct Request {
     pub(crate) invocation: Option<String>,
     pub(crate) user_agent: Option<String>,
     pub(crate) caller: Caller,
+    pub(crate) arrival: Instant,
 }
 
 impl Request {
@@ -80,6 +82,7 @@ impl Request {
             invocation: header("amz-sdk-invocation-id"),
             user_agent: header("user-agent"),
             caller,
+            arrival: Instant::now(),
         })
     }
 

@@ -51,13 +51,24 @@ impl Deferred {
 }
 
 /// The state that is reset for each plan.
-#[derive(Default)]
 struct Progress {
     calls: Calls,
     clock: Clock,
     requests: u64,
     next_late_request: u64,
     deferred: Vec<Deferred>,
+}
+
+impl Progress {
+    fn new(plan: &Plan) -> Self {
+        Self {
+            calls: Calls::default(),
+            clock: Clock::new(plan),
+            requests: 0,
+            next_late_request: 0,
+            deferred: Vec::new(),
+        }
+    }
 }
 
 pub(crate) struct Session {
@@ -79,7 +90,7 @@ impl Session {
             simulation,
             injector: Arc::default(),
             plan: Plan::clean(),
-            progress: Progress::default(),
+            progress: Progress::new(&plan),
             latest: Snapshot::default(),
             offset_seconds: node_date.map_or(0, |date| real_date().saturating_sub(date).as_secs()),
             exchanges: Vec::new(),
@@ -96,8 +107,14 @@ impl Session {
         self.settle();
         self.injector().seed = plan.seed;
         self.injector().tokens.clear();
-        self.progress = Progress::default();
+        self.injector().has_used_date = false;
+        self.progress = Progress::new(&plan);
         self.plan = plan;
+    }
+
+    /// The date at which the current plan began, if anything could expire since.
+    pub(crate) fn first_date(&self) -> Option<Duration> {
+        self.injector().has_used_date.then(|| Duration::from_secs(self.progress.clock.first_date.as_secs()))
     }
 
     /// Makes every write visible, and every table active.
@@ -149,7 +166,7 @@ impl Session {
 
     pub(crate) fn answer(&mut self, request: Request) -> Reply {
         self.progress.requests += 1;
-        let pause = self.progress.clock.tick(request.caller.now);
+        let pause = self.progress.clock.tick(&request);
         self.follow_clock();
         if !request.is_exposed() {
             self.injector().creating.clear();

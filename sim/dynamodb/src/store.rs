@@ -102,7 +102,11 @@ impl Store for FaultyStore {
     }
 
     fn agreed_micros(&self) -> BoxFuture<'_, u64> {
-        Box::pin(async { self.injector().date.as_micros() as u64 })
+        Box::pin(async {
+            let mut injector = self.injector();
+            injector.has_used_date = true;
+            injector.date.as_micros() as u64
+        })
     }
 
     fn is_late(&self) -> bool {

@@ -10,7 +10,7 @@ use crate::calls::Call;
 use crate::faults::{Fault, FaultKind};
 use crate::injector::Attempt;
 use crate::plan::Order;
-use crate::request::Request;
+use crate::request::{Origin, Request};
 
 const EXCERPT_BYTES: usize = 1_000;
 
@@ -116,6 +116,15 @@ pub(crate) fn recorded_order(trace: &[Exchange]) -> Order {
     let concurrent = trace.iter().filter(|exchange| exchange.is_concurrent());
     let actors: BTreeSet<_> = concurrent.map(|exchange| &exchange.request.caller.actor).collect();
     if actors.len() > 1 { order_of(scheduled(trace)) } else { Order::Arrival }
+}
+
+/// The pauses that repeat a run. It needs none unless the effect of a fault ends with time.
+pub(crate) fn recorded_pauses(trace: &[Exchange]) -> Vec<Duration> {
+    if !trace.iter().flat_map(|exchange| &exchange.attempt.struck).any(|kind| kind.is_timed()) {
+        return Vec::new();
+    }
+    let is_counted = |exchange: &&Exchange| !exchange.is_deferred && exchange.request.caller.origin != Origin::Fixture;
+    trace.iter().filter(is_counted).map(|exchange| exchange.pause).collect()
 }
 
 /// The order in which concurrent actors take turns: all send their first request, then all their second.

@@ -186,9 +186,10 @@ impl World {
 
     fn end(&mut self) -> Result<Run, String> {
         let seed = self.running.ok_or("no run has begun")?;
+        let date = self.session.first_date();
         let trace = self.switch_to(&Plan::clean());
         self.running = None;
-        Ok(Run { number: 0, seed, trace, failure: None })
+        Ok(Run { number: 0, seed, date, trace, failure: None })
     }
 
     fn execute(&mut self, control: Control) -> Result<Json, String> {

@@ -92,6 +92,11 @@ impl FaultKind {
         matches!(self, Self::StaleRead | Self::IndexLag)
     }
 
+    /// Whether its effect ends after a time.
+    pub(crate) fn is_timed(self) -> bool {
+        self.is_staleness() || self.is_deferral() || self == Self::Creating
+    }
+
     /// Whether the client may see the request fail.
     pub(crate) fn is_error(self) -> bool {
         self.is_refusal() || self.is_deferral() || matches!(self, Self::LostResponse | Self::Reset | Self::LateResponse)

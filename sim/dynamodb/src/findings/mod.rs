@@ -11,6 +11,7 @@ mod evidence;
 mod report;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_syscalls::supervise::printable;
@@ -23,7 +24,7 @@ use crate::faults::{Fault, FaultKind, Faults};
 use crate::plan::Plan;
 use crate::request::Site;
 use crate::text::{field, shell_command, unwrapped};
-use crate::trace::{Exchange, contended, recorded_order};
+use crate::trace::{Exchange, contended, recorded_order, recorded_pauses};
 
 /// A test, as a plugin names it.
 #[derive(Debug, Clone, Deserialize)]
@@ -51,6 +52,8 @@ pub(crate) struct Run {
     /// Counts the runs of the test from 0.
     pub(crate) number: usize,
     pub(crate) seed: u64,
+    /// When it began, if anything could expire.
+    pub(crate) date: Option<Duration>,
     pub(crate) trace: Vec<Exchange>,
     pub(crate) failure: Option<Failure>,
 }
@@ -69,7 +72,13 @@ impl Run {
 
     /// The plan that repeats it.
     pub(crate) fn plan(&self) -> Plan {
-        Plan { faults: Faults::only(self.faults()), seed: self.seed, order: recorded_order(&self.trace) }
+        Plan {
+            faults: Faults::only(self.faults()),
+            seed: self.seed,
+            order: recorded_order(&self.trace),
+            pauses: recorded_pauses(&self.trace),
+            date: self.date,
+        }
     }
 
     pub(crate) fn is_contended(&self) -> bool {
@@ -125,8 +134,8 @@ pub(crate) struct Finding {
 }
 
 impl Finding {
-    /// `None` if nothing went wrong, or neither a fault nor a race can explain it.
-    pub(crate) fn of(test: &Test, run: &Run) -> Option<Self> {
+    /// `None` if nothing went wrong, or neither a fault nor a race can explain it. Its replay uses `plan`.
+    pub(crate) fn of(test: &Test, run: &Run, plan: &Plan) -> Option<Self> {
         let evidence = Evidence::find(&run.trace);
         let severity = match (&run.failure, evidence) {
             (Some(Failure { assertion: true, .. }), _)
@@ -150,7 +159,7 @@ impl Finding {
         events.extend(evidence.map(|(evidence, _)| evidence.text().to_string()));
         let site = blamed.request.caller.site.clone();
         let place = site.as_ref().map_or(test.name.clone(), |site| format!("{} {}", site.file, site.function));
-        let plan = run.plan().to_string();
+        let plan = plan.to_string();
         Some(Self {
             id: accepted::normalized(&format!("{} {} {place}", cause.name, blamed.request.operation)),
             cause: cause.name,

@@ -8,6 +8,8 @@
 
 mod candidates;
 
+use std::time::Duration;
+
 use engine::world::Rng;
 
 use self::candidates::{Candidate, Candidates, Retried};
@@ -20,6 +22,9 @@ use crate::trace::{lockstep_order, recorded_order};
 
 const CONFIRMATIONS: usize = 3;
 const SEEDED_ORDERS: u64 = 6;
+
+/// A finding's date is tried as if its replay came this much later.
+const REPLAY_AGE: Duration = Duration::from_secs(365 * 86_400);
 
 /// How tests are searched.
 #[derive(Debug, Clone)]
@@ -82,7 +87,7 @@ struct Search<'a> {
 impl Search<'_> {
     fn replay(&mut self, plan: &Plan) -> Result<(), String> {
         let run = self.bench.run(plan)?;
-        self.result.findings.extend(Finding::of(self.test, &run));
+        self.result.findings.extend(Finding::of(self.test, &run, &Plan { date: plan.date, ..run.plan() }));
         self.result.fails_without_faults = run.failure.is_some() && self.result.findings.is_empty();
         self.result.tried = run.faults().len();
         self.result.possible = plan.faults.single().len().max(self.result.tried);
@@ -235,13 +240,14 @@ impl Search<'_> {
     fn explain(&mut self, mut run: Run) -> Result<bool, String> {
         if run.faults().len() > 1 {
             let symptom = run.symptom();
-            let plan = run.plan();
+            // With fewer faults there are fewer retries, so the recorded pauses would precede other requests.
+            let plan = Plan { pauses: Vec::new(), date: None, ..run.plan() };
             shrink(&mut run, Run::faults, |faults| {
                 let smaller = self.bench.run(&Plan { faults: Faults::only(faults), ..plan.clone() })?;
                 Ok::<_, String>((smaller.symptom() == symptom).then_some(smaller))
             })?;
         }
-        let Some((finding, fault)) = Finding::of(self.test, &run).zip(run.faults().pop()) else {
+        let Some((finding, fault)) = Finding::of(self.test, &run, &run.plan()).zip(run.faults().pop()) else {
             return self.is_race(&run);
         };
         self.candidates.blame(&fault, finding.severity);
@@ -254,11 +260,12 @@ impl Search<'_> {
 
     /// Records a finding if the run repeats, and `control` passes. The order varies, so that a test that fails every other run is none.
     fn confirm(&mut self, run: &Run, control: &Plan) -> Result<bool, String> {
-        let Some(finding) = Finding::of(self.test, run) else { return Ok(false) };
+        let undated = Plan { date: None, ..run.plan() };
+        let Some(mut finding) = Finding::of(self.test, run, &undated) else { return Ok(false) };
         let is_known = self.confirmed.iter().any(|known| known.has_same_cause(&finding));
         let rounds = if is_known { 1 } else { CONFIRMATIONS };
         for round in 0..rounds {
-            let mut trials = [(&run.plan(), run.symptom()), (control, None)];
+            let mut trials = [(&undated, run.symptom()), (control, None)];
             trials.rotate_left(round % 2);
             for (plan, symptom) in trials {
                 if self.bench.run(plan)?.symptom() != symptom {
@@ -266,9 +273,21 @@ impl Search<'_> {
                 }
             }
         }
+        if self.survives_its_date(run, control)? {
+            finding = Finding::of(self.test, run, &run.plan()).expect("a plan does not change what a run shows");
+        }
         self.result.has_race |= run.faults().is_empty();
         finding.clone().merge_into(self.confirmed);
         finding.merge_into(&mut self.result.findings);
         Ok(true)
+    }
+
+    /// Whether a later replay can begin at the run's date. It cannot if the application computes times of expiry from its own clock,
+    /// which no plan sets back.
+    fn survives_its_date(&mut self, run: &Run, control: &Plan) -> Result<bool, String> {
+        let date = run.date.map(|date| date.saturating_sub(REPLAY_AGE));
+        Ok(date.is_some()
+            && self.bench.run(&Plan { date, ..run.plan() })?.symptom() == run.symptom()
+            && self.bench.run(&Plan { date, ..control.clone() })?.symptom().is_none())
     }
 }
