@@ -107,6 +107,18 @@ impl Client {
         assert_eq!(self.send("PutItem", &json!({ "TableName": "items", "Item": item })).status, 200);
     }
 
+    /// Reads a count and writes it back, from a function that is named after the item.
+    fn increment(&self, actor: &str, name: &str) {
+        let site = json!({ "file": "app", "line": 1, "function": name });
+        let call = json!({ "actor": actor, "concurrent": true, "site": site }).to_string();
+        let mut read = key(name);
+        read["ConsistentRead"] = true.into();
+        let stored = body(&self.send_with(("x-storm-call", &call), "GetItem", &read));
+        let count: u64 = stored["Item"]["n"]["N"].as_str().map_or(0, |count| count.parse().unwrap());
+        let item = json!({ "id": { "S": name }, "n": { "N": (count + 1).to_string() } });
+        self.send_with(("x-storm-call", &call), "PutItem", &json!({ "TableName": "items", "Item": item }));
+    }
+
     /// Makes an item's count its time of expiry.
     fn enable_expiry(&self) {
         let expiry =
@@ -289,6 +301,28 @@ fn a_search_that_is_cut_short_is_undecided() {
 }
 
 #[test]
+fn an_accepted_race_hides_neither_another_race_nor_a_stale_read() {
+    let search = |options, accepted: &str| {
+        let client = Client::start_with("none", options, accepted);
+        client.search(|| {
+            std::thread::scope(|scope| {
+                for actor in ["1", "2"] {
+                    let client = &client;
+                    scope.spawn(move || ["likes", "views"].map(|name| client.increment(actor, name)));
+                }
+            });
+            client.count("likes") + client.count("views") == 4
+        })
+    };
+    let report = search(options("stale-read"), "race PutItem app likes");
+    let findings = report["findings"].as_array().unwrap();
+    let ids: Vec<_> = findings.iter().map(|finding| finding["id"].as_str().unwrap()).collect();
+    assert_eq!(ids, ["stale-read GetItem test", "race PutItem app views"], "{report}");
+    let replayed = search(replaying(findings[1]["plan"].as_str().unwrap()), "race PutItem app likes");
+    assert_eq!(replayed["findings"][0]["id"], ids[1]);
+}
+
+#[test]
 fn invalid_calls_are_refused_and_unknown_operations_pass_through() {
     let client = Client::start("none");
     for (path, arguments) in [
@@ -314,7 +348,7 @@ fn invalid_calls_are_refused_and_unknown_operations_pass_through() {
 
 #[test]
 fn random_plans_are_refused_or_print_as_they_parse() {
-    let words = ["reset@Scan", "all", "expiry", "order=", "seed=", "pauses=", "date="];
+    let words = ["reset@Scan", "all", "expiry", "order=", "seed=", "delay=", "pauses=", "date="];
     let pieces = [&words[..], &[",", ":", ".", ".1", "7", "x", "-", "é", " ", "\n", "#"]].concat();
     let mut rng = Rng::from_seed(1);
     let mut parsed = 0;

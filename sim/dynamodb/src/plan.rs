@@ -21,11 +21,18 @@ pub(crate) const DATE_MAX: Duration = Duration::from_secs(32_503_679_999);
 pub(crate) enum Order {
     #[default]
     Arrival,
-    /// One actor after the other.
+    /// One actor after the other, in the order in which they were started.
     Serial,
+    Reversed,
     Seeded,
     /// The actor of each request.
     Recorded(Vec<String>),
+}
+
+impl Order {
+    pub(crate) fn is_serial(&self) -> bool {
+        matches!(self, Self::Serial | Self::Reversed)
+    }
 }
 
 /// The faults of a run, the order of its requests, and its clock.
@@ -34,6 +41,8 @@ pub struct Plan {
     pub(crate) faults: Faults,
     pub(crate) seed: u64,
     pub(crate) order: Order,
+    /// The turn, from 1, whose request waits for all other actors. In a recorded order it has waited already, and is only marked.
+    pub(crate) delay: Option<usize>,
     /// The pause before each of the first requests that are not a fixture's. Later pauses are measured.
     pub(crate) pauses: Vec<Duration>,
     /// The date at which the run begins, if it is not the real one.
@@ -43,7 +52,7 @@ pub struct Plan {
 impl Plan {
     /// Answers requests as they arrive.
     pub fn new(faults: Faults, seed: u64) -> Self {
-        Self { faults, seed, order: Order::Arrival, pauses: Vec::new(), date: None }
+        Self { faults, seed, order: Order::Arrival, delay: None, pauses: Vec::new(), date: None }
     }
 
     pub(crate) fn only(faults: impl IntoIterator<Item = Fault>) -> Self {
@@ -73,8 +82,12 @@ impl fmt::Display for Plan {
         match &self.order {
             Order::Arrival => {}
             Order::Serial => write!(formatter, ",order=serial")?,
+            Order::Reversed => write!(formatter, ",order=reversed")?,
             Order::Seeded => write!(formatter, ",order=seeded")?,
             Order::Recorded(actors) => write!(formatter, ",order={}", encode_repeats(actors))?,
+        }
+        if let Some(turn) = self.delay {
+            write!(formatter, ",delay={turn}")?;
         }
         if !self.pauses.is_empty() {
             let pauses_ms: Vec<_> = self.pauses.iter().map(|pause| pause.as_millis().to_string()).collect();
@@ -97,8 +110,10 @@ impl FromStr for Plan {
             match part.split_once('=') {
                 Some(("seed", seed)) => plan.seed = seed.parse().map_err(|_| format!("`{seed}` is not a seed"))?,
                 Some(("order", "serial")) => plan.order = Order::Serial,
+                Some(("order", "reversed")) => plan.order = Order::Reversed,
                 Some(("order", "seeded")) => plan.order = Order::Seeded,
                 Some(("order", turns)) => plan.order = Order::Recorded(parse_turns(turns)?),
+                Some(("delay", turn)) => plan.delay = Some(parse_turn_number(turn)?),
                 Some(("pauses", pauses)) => plan.pauses = parse_pauses(pauses)?,
                 Some(("date", seconds)) => plan.date = Some(parse_date(seconds)?),
                 _ => faults.push(part),
@@ -131,8 +146,14 @@ fn decode_repeats<T: Clone>(text: &str, parse: impl Fn(&str) -> Option<T>) -> Re
 
 fn parse_turns(text: &str) -> Result<Vec<String>, String> {
     decode_repeats(text, |actor| is_actor(actor).then(|| actor.to_string())).map_err(|turn| {
-        format!("invalid order at `{turn}`: expected serial, seeded, or up to {TURNS_MAX} turns such as 0x2-1-2")
+        format!(
+            "invalid order at `{turn}`: expected serial, reversed, seeded, or up to {TURNS_MAX} turns such as 0x2-1-2"
+        )
     })
+}
+
+fn parse_turn_number(text: &str) -> Result<usize, String> {
+    text.parse().ok().filter(|turn| *turn > 0).ok_or_else(|| format!("`{text}` is not a turn: they count from 1"))
 }
 
 fn parse_pauses(text: &str) -> Result<Vec<Duration>, String> {

@@ -61,6 +61,8 @@ pub(crate) struct Request {
     pub(crate) user_agent: Option<String>,
     pub(crate) caller: Caller,
     pub(crate) arrival: Instant,
+    /// Whether it is the plan's `delay`.
+    pub(crate) is_delayed: bool,
 }
 
 impl Request {
@@ -83,6 +85,7 @@ impl Request {
             user_agent: header("user-agent"),
             caller,
             arrival: Instant::now(),
+            is_delayed: false,
         })
     }
 

@@ -118,6 +118,26 @@ pub(crate) fn recorded_order(trace: &[Exchange]) -> Order {
     if actors.len() > 1 { order_of(scheduled(trace)) } else { Order::Arrival }
 }
 
+/// The turn, from 1, of the request that was delayed.
+pub(crate) fn delayed_turn(trace: &[Exchange]) -> Option<usize> {
+    scheduled(trace).position(|exchange| exchange.request.is_delayed).map(|place| place + 1)
+}
+
+/// The turns of a serial run at which an actor can be preempted: the first between each two calls of the code.
+pub(crate) fn preemption_turns(trace: &[Exchange]) -> Vec<usize> {
+    let mut turns = Vec::new();
+    let mut seen = BTreeSet::new();
+    let mut previous = None;
+    for (turn, exchange) in (1..).zip(scheduled(trace)) {
+        let call = (&exchange.request.operation, &exchange.request.caller.site);
+        if exchange.is_concurrent() && seen.insert((previous, call)) {
+            turns.push(turn);
+        }
+        previous = Some(call);
+    }
+    turns
+}
+
 /// The pauses that repeat a run. It needs none unless the effect of a fault ends with time.
 pub(crate) fn recorded_pauses(trace: &[Exchange]) -> Vec<Duration> {
     if !trace.iter().flat_map(|exchange| &exchange.attempt.struck).any(|kind| kind.is_timed()) {

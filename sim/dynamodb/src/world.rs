@@ -139,7 +139,7 @@ impl World {
                 self.answer(released);
                 continue;
             }
-            match self.inbox.recv_timeout(self.scheduler.patience().unwrap_or(Duration::MAX)) {
+            match self.inbox.recv_timeout(self.scheduler.timeout().unwrap_or(Duration::MAX)) {
                 Ok((Message::Request(request), answer)) => self.scheduler.hold(*request, answer),
                 Ok((Message::Control(control), answer)) => return Some((control, answer)),
                 Err(RecvTimeoutError::Timeout) => {

@@ -38,12 +38,20 @@ for (const runner of ["vitest", "jest"]) {
     const report = storm("project", 1, `npx storm-test ${runner}`);
     const stale = "stale-read GetItem bugs.test.js";
     assert.deepEqual(ids(report), ["race PutItem app.js put", stale, stale]);
-    assert.deepEqual(report.not_fully_searched, ["bugs.test.js > bugs (two) > a lost update", "bugs.test.js > cached"]);
+    assert.deepEqual(report.not_fully_searched, ["bugs.test.js > cached"]);
     assert.deepEqual(
       [report.tests, report.failing_without_faults, report.not_repeatable],
       [11, ["bugs.test.js > broken"], []],
     );
     for (const finding of report.findings) assert.deepEqual(ids(storm("project", 1, finding.replay)), [finding.id]);
+  });
+
+  test(`${runner}: an accepted race hides no other finding`, (context) => {
+    fs.writeFileSync("project/race.txt", "race PutItem app.js put");
+    context.after(() => fs.rmSync("project/race.txt"));
+    const command = `npx storm-test ${runner} bugs -t lost --storm-accepted=race.txt --storm-faults=stale-read,reset`;
+    assert.equal(storm("project", 0, command).accepted.length, 1);
+    assert.deepEqual(ids(storm("project", 1, `READ_BACK=1 ${command}`)), ["stale-read GetItem app.js get"]);
   });
 
   test(`${runner}: a test that is not fully searched does not hold`, () => {

@@ -87,10 +87,18 @@ def test_leftovers_markers_and_caches_hide_nothing():
     assert report["not_fully_searched"] == ["test_hidden.py::test_cached"]
 
 
-def test_an_accepted_race_is_not_fully_searched():
-    report = storm(4, "test_race.py", "--storm-accept")
-    assert report["not_fully_searched"] == ["test_race.py::test_lost_update"]
-    assert report["tried"] < report["possible"]
+def test_an_accepted_race_hides_no_other_finding():
+    report = storm(0, "test_race.py", "--storm-accept")
+    assert report["tried"] == report["possible"] > 0
+    report = storm(1, "test_behind_race.py", "--storm-faults=stale-read")
+    assert [found["id"] for found in report["findings"]] == [
+        "stale-read GetItem app.py get",
+        "race PutItem app.py rename",
+    ]
+    assert (len(report["accepted"]), report["not_fully_searched"]) == (1, [])
+    for found in report["findings"]:
+        (again,) = storm(1, *shlex.split(found["replay"])[1:])["findings"]
+        assert again["id"] == found["id"]
 
 
 def test_a_collection_error_fails_the_report():

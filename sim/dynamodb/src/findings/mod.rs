@@ -24,7 +24,7 @@ use crate::faults::{Fault, FaultKind, Faults};
 use crate::plan::Plan;
 use crate::request::Site;
 use crate::text::{field, shell_command, unwrapped};
-use crate::trace::{Exchange, contended, recorded_order, recorded_pauses};
+use crate::trace::{Exchange, contended, delayed_turn, recorded_order, recorded_pauses};
 
 /// A test, as a plugin names it.
 #[derive(Debug, Clone, Deserialize)]
@@ -76,6 +76,7 @@ impl Run {
             faults: Faults::only(self.faults()),
             seed: self.seed,
             order: recorded_order(&self.trace),
+            delay: delayed_turn(&self.trace),
             pauses: recorded_pauses(&self.trace),
             date: self.date,
         }
@@ -146,7 +147,8 @@ impl Finding {
             (None, None) => return None,
         };
         let last_hit = run.trace.iter().rfind(|exchange| !exchange.attempt.struck.is_empty());
-        let blamed = evidence.map(|(_, hit)| hit).or(last_hit).or_else(|| racing_write(&run.trace))?;
+        let delayed = run.trace.iter().find(|exchange| exchange.request.is_delayed);
+        let blamed = evidence.map(|(_, hit)| hit).or(last_hit).or(delayed).or_else(|| racing_write(&run.trace))?;
         let kind = blamed.attempt.error().or(blamed.attempt.struck.first().copied());
         let cause = match (evidence, kind) {
             (Some((evidence, _)), _) => evidence.cause(),

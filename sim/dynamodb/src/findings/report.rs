@@ -24,7 +24,8 @@ pub(crate) struct TestResult {
     pub(crate) shown_run: usize,
     pub(crate) fails_without_faults: bool,
     pub(crate) is_unrepeatable: bool,
-    pub(crate) has_race: bool,
+    /// Whether a race was not traced to one call, so that it may hide other findings.
+    pub(crate) has_unisolated_race: bool,
     /// Whether a call did not come again when its fault was planned.
     pub(crate) has_missed_calls: bool,
     pub(crate) is_out_of_runs: bool,
@@ -42,7 +43,7 @@ impl TestResult {
     fn gap(&self) -> Option<&'static str> {
         let reasons = [
             (self.is_unrepeatable, "equal runs gave different results"),
-            (self.has_race, "a race ends the search"),
+            (self.has_unisolated_race, "a race could not be isolated"),
             (self.is_out_of_runs, "--storm-runs was reached"),
             (self.has_missed_calls, "calls did not recur, as with a cache in memory"),
             (self.has_diverged, "the test no longer follows the replay's plan"),

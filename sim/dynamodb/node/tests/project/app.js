@@ -17,9 +17,14 @@ function put(id, count) {
   return db.putItem({ TableName: "items", Item: { id: { S: id }, n: { N: String(count) } } });
 }
 
+async function get(id) {
+  const { Item } = await db.getItem(address(id));
+  return Item.n.N;
+}
+
 async function increment(id) {
   const { Item } = await db.getItem({ ...address(id), ConsistentRead: true });
   await put(id, Number(Item.n.N) + 1);
 }
 
-module.exports = { address, create, db, increment, put };
+module.exports = { address, create, db, get, increment, put };

@@ -1,5 +1,5 @@
 const { faults } = require("stormglass-dynamodb");
-const { address, db, increment, put } = require("./app.js");
+const { address, db, get, increment, put } = require("./app.js");
 
 describe("bugs (two)", () => {
   beforeEach(() => put("a", 0));
@@ -7,6 +7,7 @@ describe("bugs (two)", () => {
   test("a lost update", async () => {
     await Promise.all([increment("a"), increment("a")]);
     expect((await db.getItem(address("a"))).Item.n.N).toBe("2");
+    if (process.env.READ_BACK) expect(await get("a")).toBe("2");
   });
 
   test("a marked block", async () => {

@@ -92,6 +92,11 @@ def join(group, member):
     items.put_item(Item={"id": group, "members": members | {member}})
 
 
+def rename(group, name):
+    names = items.get_item(Key={"id": group}, ConsistentRead=True)["Item"]["names"]
+    items.put_item(Item={"id": group, "names": [*names, name]})
+
+
 def join_carefully(group, member):
     while member not in (members := items.get_item(Key={"id": group}, ConsistentRead=True)["Item"]["members"]):
         with contextlib.suppress(db.meta.client.exceptions.ConditionalCheckFailedException):

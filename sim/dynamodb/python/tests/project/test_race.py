@@ -1,3 +1,5 @@
+"""A lost update between two threads."""
+
 from threading import Thread
 
 import app
