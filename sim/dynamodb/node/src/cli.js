@@ -61,7 +61,12 @@ function runnerCommand([name, ...rest]) {
   }
   if (version.localeCompare(oldest, "en", { numeric: true }) < 0) fail(2, `needs ${name} ${oldest} or newer`);
   if (name === "vitest") return [path.join(__dirname, "vitest-main.mjs"), ...rest];
-  return [require.resolve("jest/bin/jest"), `--testEnvironment=${path.join(__dirname, "jest.js")}`, ...rest];
+  return [
+    require.resolve("jest/bin/jest"),
+    `--testEnvironment=${path.join(__dirname, "jest.js")}`,
+    `--testRunner=${path.join(__dirname, "jest-runner.js")}`,
+    ...rest,
+  ];
 }
 
 /** @param {import("./worker.js").Settings} settings */

@@ -65,6 +65,15 @@ for (const runner of ["vitest", "jest"]) {
   });
 }
 
+test("jest: a file that names its own environment is searched", (context) => {
+  const source = fs.readFileSync("project/bugs.test.js", "utf8");
+  fs.writeFileSync("project/own.test.js", `/** @jest-environment node */\n${source}`);
+  context.after(() => fs.rmSync("project/own.test.js"));
+  assert.deepEqual(ids(storm("project", 1, "npx storm-test jest own.test -t marked")), [
+    "stale-read GetItem own.test.js",
+  ]);
+});
+
 test("bad options are refused", () => {
   for (const words of ["mocha", "jest --storm-fault=x", "jest --storm-faults=x"])
     storm(".", 2, `npx storm-test ${words}`);
