@@ -27,7 +27,8 @@ pub(crate) struct FaultyStore {
 
 fn position(range: &Range<'_>, key: &Bytes, item: &[u8]) -> Option<Bytes> {
     let Some(index) = &range.index else { return Some(key.clone()) };
-    Some(tables::position(&tables::indexed(item, index.iter().map(|it| (it.name.as_str(), it.kind as u8)))?, key))
+    let attributes = index.iter().map(|attribute| (attribute.name.as_str(), attribute.kind as u8));
+    Some(tables::position(&tables::indexed(item, attributes)?, key))
 }
 
 impl FaultyStore {

@@ -52,7 +52,7 @@ impl Hit {
         let mut text = format!("  {}\n    request {} {}", self.fault, self.request_number, self.effect);
         let request: Vec<char> = printable(&self.request).chars().collect();
         for line in request.chunks(COLUMNS - 4).take(REQUEST_LINES_SHOWN) {
-            write!(text, "\n    {}", String::from_iter(line)).expect("strings grow");
+            write!(text, "\n    {}", line.iter().collect::<String>()).expect("strings grow");
         }
         text + if request.len() > (COLUMNS - 4) * REQUEST_LINES_SHOWN { "..." } else { "" }
     }
@@ -88,7 +88,8 @@ impl Failure {
     }
 
     pub(super) fn text(&self) -> String {
-        let (count, from) = (self.faults.len(), self.shrunk_from);
+        let count = self.faults.len();
+        let from = self.shrunk_from;
         let faults = match self.shrinking {
             _ if count == 0 => "It fails without any injected fault.".to_string(),
             Shrinking::NotTried => "Its faults:".to_string(),
@@ -102,8 +103,9 @@ impl Failure {
         lines.extend(self.output.lines().map(|line| format!("  | {}", printable(line))));
         lines.push(faults);
         lines.extend(self.faults.iter().take(FAULTS_SHOWN).map(|hit| hit.line(false)));
-        lines
-            .extend((count > FAULTS_SHOWN).then(|| format!("  and {} more, which --json lists", count - FAULTS_SHOWN)));
+        if count > FAULTS_SHOWN {
+            lines.push(format!("  and {} more, which --json lists", count - FAULTS_SHOWN));
+        }
         lines.extend(self.replay.iter().map(|replay| format!("Replay: {replay}")));
         lines.join("\n") + "\n"
     }

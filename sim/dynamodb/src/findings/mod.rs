@@ -158,7 +158,9 @@ impl Finding {
             (None, None) => cause::RACE,
         };
         let mut events = if kind.is_some() { fault_events(&run.trace) } else { race_events(&run.trace) };
-        events.extend(evidence.map(|(evidence, _)| evidence.text().to_string()));
+        if let Some((evidence, _)) = evidence {
+            events.push(evidence.text().to_string());
+        }
         let site = blamed.request.caller.site.clone();
         let place = site.as_ref().map_or(test.name.clone(), |site| format!("{} {}", site.file, site.function));
         let plan = plan.to_string();
@@ -226,7 +228,9 @@ impl Finding {
         text += &field("current", self.current.as_deref().unwrap_or_default());
         text += &field("faults", &self.kinds.iter().copied().collect::<Vec<_>>().join(", "));
         text += &field("remedy", self.remedy);
-        text.extend(self.source.iter().map(|source| unwrapped("see", source)));
+        if let Some(source) = &self.source {
+            text += &unwrapped("see", source);
+        }
         text + &unwrapped("replay", &self.replay)
     }
 }
