@@ -2,6 +2,7 @@
 //! Signatures are not checked.
 
 use std::collections::BTreeSet;
+use std::time::Instant;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -59,6 +60,9 @@ pub(crate) struct Request {
     pub(crate) invocation: Option<String>,
     pub(crate) user_agent: Option<String>,
     pub(crate) caller: Caller,
+    pub(crate) arrival: Instant,
+    /// Whether it is the plan's `delay`.
+    pub(crate) is_delayed: bool,
 }
 
 impl Request {
@@ -80,6 +84,8 @@ impl Request {
             invocation: header("amz-sdk-invocation-id"),
             user_agent: header("user-agent"),
             caller,
+            arrival: Instant::now(),
+            is_delayed: false,
         })
     }
 

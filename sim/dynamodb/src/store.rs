@@ -27,7 +27,8 @@ pub(crate) struct FaultyStore {
 
 fn position(range: &Range<'_>, key: &Bytes, item: &[u8]) -> Option<Bytes> {
     let Some(index) = &range.index else { return Some(key.clone()) };
-    Some(tables::position(&tables::indexed(item, index.iter().map(|it| (it.name.as_str(), it.kind as u8)))?, key))
+    let attributes = index.iter().map(|attribute| (attribute.name.as_str(), attribute.kind as u8));
+    Some(tables::position(&tables::indexed(item, attributes)?, key))
 }
 
 impl FaultyStore {
@@ -102,7 +103,11 @@ impl Store for FaultyStore {
     }
 
     fn agreed_micros(&self) -> BoxFuture<'_, u64> {
-        Box::pin(async { self.injector().date.as_micros() as u64 })
+        Box::pin(async {
+            let mut injector = self.injector();
+            injector.has_used_date = true;
+            injector.date.as_micros() as u64
+        })
     }
 
     fn is_late(&self) -> bool {

@@ -116,10 +116,12 @@ impl World {
                 reply(answer, self.execute(control));
                 continue;
             };
+            let report = || report.lock().unwrap_or_else(PoisonError::into_inner);
+            report().begin(test.name.clone());
             let mut bench = PluginBench { world: &mut self, waiting: Some(answer), runs: 0 };
             let result = bench.search(&test, options, &mut experience).map(|result| {
                 let shown_run = result.shown_run;
-                let failure = report.lock().unwrap_or_else(PoisonError::into_inner).add(test.name, result);
+                let failure = report().add(test.name, result);
                 json!({ "again": false, "shown_run": shown_run, "failure": failure })
             });
             if let Some(answer) = bench.waiting {
@@ -137,7 +139,7 @@ impl World {
                 self.answer(released);
                 continue;
             }
-            match self.inbox.recv_timeout(self.scheduler.patience().unwrap_or(Duration::MAX)) {
+            match self.inbox.recv_timeout(self.scheduler.timeout().unwrap_or(Duration::MAX)) {
                 Ok((Message::Request(request), answer)) => self.scheduler.hold(*request, answer),
                 Ok((Message::Control(control), answer)) => return Some((control, answer)),
                 Err(RecvTimeoutError::Timeout) => {
@@ -184,9 +186,10 @@ impl World {
 
     fn end(&mut self) -> Result<Run, String> {
         let seed = self.running.ok_or("no run has begun")?;
+        let date = self.session.first_date();
         let trace = self.switch_to(&Plan::clean());
         self.running = None;
-        Ok(Run { number: 0, seed, trace, failure: None })
+        Ok(Run { number: 0, seed, date, trace, failure: None })
     }
 
     fn execute(&mut self, control: Control) -> Result<Json, String> {

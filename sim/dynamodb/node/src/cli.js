@@ -25,7 +25,7 @@ Usage: storm-test vitest|jest [OPTIONS] [THE RUNNER'S ARGUMENTS]
 Example: npx storm-test vitest test/shop.test.js
 
 Exit code 0: no finding; 1: a test failed, or no fault struck; 2: bad usage;
-3: the simulator failed.`;
+3: the simulator failed; 4: a test was not fully searched.`;
 
 /** @param {number} code @param {string} message @returns {never} */
 function fail(code, message) {
@@ -61,7 +61,12 @@ function runnerCommand([name, ...rest]) {
   }
   if (version.localeCompare(oldest, "en", { numeric: true }) < 0) fail(2, `needs ${name} ${oldest} or newer`);
   if (name === "vitest") return [path.join(__dirname, "vitest-main.mjs"), ...rest];
-  return [require.resolve("jest/bin/jest"), `--testEnvironment=${path.join(__dirname, "jest.js")}`, ...rest];
+  return [
+    require.resolve("jest/bin/jest"),
+    `--testEnvironment=${path.join(__dirname, "jest.js")}`,
+    `--testRunner=${path.join(__dirname, "jest-runner.js")}`,
+    ...rest,
+  ];
 }
 
 /** @param {import("./worker.js").Settings} settings */
@@ -114,7 +119,7 @@ async function main() {
   simulator.stdin.end();
   const report = await read();
   console.log(isJson ? JSON.stringify(report) : `\n${report.text}`);
-  process.exitCode = (code ?? 1) || (await ended)[0];
+  process.exitCode = (code ?? 1) || ((await ended)[0] ?? 3);
 }
 
 main();

@@ -11,6 +11,7 @@ mod evidence;
 mod report;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_syscalls::supervise::printable;
@@ -23,7 +24,7 @@ use crate::faults::{Fault, FaultKind, Faults};
 use crate::plan::Plan;
 use crate::request::Site;
 use crate::text::{field, shell_command, unwrapped};
-use crate::trace::{Exchange, contended, recorded_order};
+use crate::trace::{Exchange, contended, delayed_turn, recorded_order, recorded_pauses};
 
 /// A test, as a plugin names it.
 #[derive(Debug, Clone, Deserialize)]
@@ -51,6 +52,8 @@ pub(crate) struct Run {
     /// Counts the runs of the test from 0.
     pub(crate) number: usize,
     pub(crate) seed: u64,
+    /// When it began, if anything could expire.
+    pub(crate) date: Option<Duration>,
     pub(crate) trace: Vec<Exchange>,
     pub(crate) failure: Option<Failure>,
 }
@@ -60,9 +63,23 @@ impl Run {
         self.trace.iter().flat_map(Exchange::faults).collect()
     }
 
+    /// Whether a fault has struck, under any of its call's names.
+    pub(crate) fn has_met(&self, fault: &Fault) -> bool {
+        self.trace.iter().any(|exchange| {
+            exchange.attempt.struck.contains(&fault.kind) && exchange.call.names().any(|name| *name == fault.call)
+        })
+    }
+
     /// The plan that repeats it.
     pub(crate) fn plan(&self) -> Plan {
-        Plan { faults: Faults::only(self.faults()), seed: self.seed, order: recorded_order(&self.trace) }
+        Plan {
+            faults: Faults::only(self.faults()),
+            seed: self.seed,
+            order: recorded_order(&self.trace),
+            delay: delayed_turn(&self.trace),
+            pauses: recorded_pauses(&self.trace),
+            date: self.date,
+        }
     }
 
     pub(crate) fn is_contended(&self) -> bool {
@@ -118,8 +135,8 @@ pub(crate) struct Finding {
 }
 
 impl Finding {
-    /// `None` if nothing went wrong, or neither a fault nor a race can explain it.
-    pub(crate) fn of(test: &Test, run: &Run) -> Option<Self> {
+    /// `None` if nothing went wrong, or neither a fault nor a race can explain it. Its replay uses `plan`.
+    pub(crate) fn of(test: &Test, run: &Run, plan: &Plan) -> Option<Self> {
         let evidence = Evidence::find(&run.trace);
         let severity = match (&run.failure, evidence) {
             (Some(Failure { assertion: true, .. }), _)
@@ -130,7 +147,8 @@ impl Finding {
             (None, None) => return None,
         };
         let last_hit = run.trace.iter().rfind(|exchange| !exchange.attempt.struck.is_empty());
-        let blamed = evidence.map(|(_, hit)| hit).or(last_hit).or_else(|| racing_write(&run.trace))?;
+        let delayed = run.trace.iter().find(|exchange| exchange.request.is_delayed);
+        let blamed = evidence.map(|(_, hit)| hit).or(last_hit).or(delayed).or_else(|| racing_write(&run.trace))?;
         let kind = blamed.attempt.error().or(blamed.attempt.struck.first().copied());
         let cause = match (evidence, kind) {
             (Some((evidence, _)), _) => evidence.cause(),
@@ -140,10 +158,12 @@ impl Finding {
             (None, None) => cause::RACE,
         };
         let mut events = if kind.is_some() { fault_events(&run.trace) } else { race_events(&run.trace) };
-        events.extend(evidence.map(|(evidence, _)| evidence.text().to_string()));
+        if let Some((evidence, _)) = evidence {
+            events.push(evidence.text().to_string());
+        }
         let site = blamed.request.caller.site.clone();
         let place = site.as_ref().map_or(test.name.clone(), |site| format!("{} {}", site.file, site.function));
-        let plan = run.plan().to_string();
+        let plan = plan.to_string();
         Some(Self {
             id: accepted::normalized(&format!("{} {} {place}", cause.name, blamed.request.operation)),
             cause: cause.name,
@@ -208,7 +228,9 @@ impl Finding {
         text += &field("current", self.current.as_deref().unwrap_or_default());
         text += &field("faults", &self.kinds.iter().copied().collect::<Vec<_>>().join(", "));
         text += &field("remedy", self.remedy);
-        text.extend(self.source.iter().map(|source| unwrapped("see", source)));
+        if let Some(source) = &self.source {
+            text += &unwrapped("see", source);
+        }
         text + &unwrapped("replay", &self.replay)
     }
 }
