@@ -11,7 +11,7 @@
 //!   features       backup, feed, healing, hints, repair: each with its rules, and its worker or handler
 //!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
 //!                  coordinator (quorums), replica (local rows), data_model and worker (the traits of kinds and jobs)
-//!   algorithms     register (CASPaxos), transfer (streaming plans), swim, witness (rollback detection), flow (overload)
+//!   algorithms     transfer (streaming plans), swim, witness (rollback detection), flow (overload)
 //!   foundations    telemetry, config, documents (schemas)
 //! ```
 //!
@@ -43,7 +43,6 @@ pub mod interceptor;
 mod kinds;
 pub mod metadata;
 pub mod node;
-mod register;
 mod repair;
 pub mod replica;
 mod replication;
@@ -67,5 +66,6 @@ pub use stormglass_protocol::{Feature, access, outcome, replica_set, ring, wire}
 use stormglass_protocol::{message, rpc};
 #[doc(inline)]
 pub use stormglass_raft as raft;
+use stormglass_register as register;
 use telemetry::{hot, status};
 pub use telemetry::{metrics, system, vitals};

@@ -34,6 +34,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("cluster/protocol", &["stormglass_protocol"]),
     ("cluster/metadata", &["stormglass_metadata"]),
     ("cluster/api", &["stormglass_api"]),
+    ("cluster/register", &["stormglass_register"]),
     ("cluster/network", &["stormglass_network"]),
     ("cluster/client", &["stormglass_client"]),
     ("cluster/schema", &["stormglass_schema", "jsonschema"]),

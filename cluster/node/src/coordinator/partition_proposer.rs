@@ -1,4 +1,4 @@
-//! Prepares a ballot under this node's promise for the key's partition (see `register/leadership.rs`).
+//! Prepares a ballot under this node's promise for the key's partition (see `register::Leadership`).
 //!
 //! ```text
 //!   no promise      Claim ─▶ a majority syncs it, and returns the key's rows

@@ -1,4 +1,4 @@
-//! The per-key proposal queue. One request at a time has the turn, and proposes for all that wait behind it (`register/batch.rs`).
+//! The per-key proposal queue. One request at a time has the turn, and proposes for all that wait behind it (`register::decide`).
 //! A proposal that closely follows another can reuse a promise piggybacked on its accept.
 //!
 //! ```text

@@ -20,7 +20,7 @@ use super::switch::Branch;
 use crate::Failed;
 
 const PACKAGES: &str = "engine/lsm/* cluster/node/* cluster/raft/* cluster/group/* cluster/metadata/* cluster/model/* \
-    cluster/protocol/* cluster/api/*";
+    cluster/protocol/* cluster/api/* cluster/register/*";
 
 /// Tests and explorers; code that serves the simulator; and code that runs only outside it.
 const LEFT_OUT: &str = "*tests.rs */tests/* */fuzzing/* */explore* */record/search.rs */memtable/atomics.rs \

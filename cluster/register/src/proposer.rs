@@ -10,16 +10,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::world::probe;
+use stormglass_world::probe;
 
 use super::{Ballot, Current, Effect, Rejection, Resolution, Update, Upkeep, Written};
-use crate::replica_set::Configuration;
-use crate::versioning::{Applied, Holder, Intent, ReadRow, RequestId, Stamp, StoredChange, covers};
-use crate::world::NodeId;
+use stormglass_model::versioning::{Applied, Holder, Intent, ReadRow, RequestId, Stamp, StoredChange, covers};
+use stormglass_protocol::replica_set::Configuration;
+use stormglass_world::NodeId;
 
 /// The requested operation.
 #[derive(Debug, Clone)]
-pub(crate) enum Wanted {
+pub enum Wanted {
     /// Read the current value.
     Read,
     /// Write or delete, depending on the current state.
@@ -31,15 +31,15 @@ pub(crate) enum Wanted {
 
 /// The row that a replica reports.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Vote {
-    pub(crate) row: Option<ReadRow>,
+pub struct Vote {
+    pub row: Option<ReadRow>,
     /// False while an outstanding proposer has seen a different row.
-    pub(crate) is_vote: bool,
+    pub is_vote: bool,
 }
 
 /// Counts granted and refused votes.
 #[derive(Debug)]
-pub(crate) struct Tally<'c> {
+pub struct Tally<'c> {
     configuration: &'c Configuration,
     /// The votes required in each replica set of the configuration.
     required: usize,
@@ -49,7 +49,7 @@ pub(crate) struct Tally<'c> {
 
 /// The state of a tally.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Standing {
+pub enum Standing {
     Enough,
     Open,
     /// A quorum is no longer possible.
@@ -57,18 +57,18 @@ pub(crate) enum Standing {
 }
 
 impl<'c> Tally<'c> {
-    pub(crate) fn new(configuration: &'c Configuration, required: usize) -> Self {
+    pub fn new(configuration: &'c Configuration, required: usize) -> Self {
         Self { configuration, required, given: BTreeSet::new(), refused: BTreeSet::new() }
     }
 
     /// Records a replica's first response. Later ones are ignored.
-    pub(crate) fn note(&mut self, node: NodeId, is_given: bool) {
+    pub fn note(&mut self, node: NodeId, is_given: bool) {
         if !self.given.contains(&node) && !self.refused.contains(&node) {
             if is_given { &mut self.given } else { &mut self.refused }.insert(node);
         }
     }
 
-    pub(crate) fn standing(&self) -> Standing {
+    pub fn standing(&self) -> Standing {
         let written = |said: &dyn Fn(NodeId) -> bool| {
             self.configuration.is_written(self.configuration.by_nodes(said), self.required)
         };
@@ -82,19 +82,19 @@ impl<'c> Tally<'c> {
 
 /// One request for a key, over all its ballots.
 #[derive(Debug, Clone)]
-pub(crate) struct Proposer {
-    pub(crate) wanted: Wanted,
+pub struct Proposer {
+    pub wanted: Wanted,
     /// `None` for a read, a conversion, and before cluster version 4.
-    pub(crate) id: Option<RequestId>,
+    pub id: Option<RequestId>,
     /// The fate of the transaction whose intent this request has met.
-    pub(crate) resolution: Option<Resolution>,
+    pub resolution: Option<Resolution>,
     /// The stamps of proposed rows that a replica may have accepted, each with the result that it gives this request.
     sent: Vec<(Stamp, Ended)>,
 }
 
 /// The result of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Ended {
+pub enum Ended {
     /// The state that was read.
     Holds(Current),
     /// The change was applied with this version.
@@ -121,27 +121,27 @@ pub(crate) enum Ended {
 }
 
 impl Proposer {
-    pub(crate) fn new(wanted: Wanted) -> Self {
+    pub fn new(wanted: Wanted) -> Self {
         Self { wanted, id: None, resolution: None, sent: Vec::new() }
     }
 
     /// The intent to resolve before the request.
-    pub(super) fn resolves(&self) -> Option<Resolution> {
+    pub(crate) fn resolves(&self) -> Option<Resolution> {
         if let Wanted::Upkeep(Upkeep::Resolve(resolution)) = self.wanted { Some(resolution) } else { self.resolution }
     }
 
     /// Whether a write may have been made.
-    pub(crate) fn may_have_applied(&self) -> bool {
+    pub fn may_have_applied(&self) -> bool {
         !self.sent.is_empty() || self.is_repeated()
     }
 
     /// Whether another proposer may have the same request.
-    pub(super) fn is_repeated(&self) -> bool {
+    pub(crate) fn is_repeated(&self) -> bool {
         self.id.is_some_and(|id| id.attempt > 0)
     }
 
     /// The result that a receipt stands for. If this proposer made it, it still knows a value that was too large to keep.
-    pub(super) fn result_of(&self, Applied { version, computed, warnings }: Applied) -> Ended {
+    pub(crate) fn result_of(&self, Applied { version, computed, warnings }: Applied) -> Ended {
         let mut own = self.sent.iter().filter(|(_, ended)| matches!(ended, Ended::Made(made, _) if *made == version));
         match (own.next(), own.next()) {
             (Some((_, ended)), None) if computed.is_none() => ended.clone(),
@@ -150,19 +150,19 @@ impl Proposer {
     }
 
     /// Forgets a proposal that every replica has refused.
-    pub(crate) fn retract(&mut self, stamp: Stamp) {
+    pub fn retract(&mut self, stamp: Stamp) {
         self.sent.pop_if(|(sent, _)| *sent == stamp);
     }
 
     /// Whether to read before preparing. Reads and put-if-absent polls should not preempt other proposers.
-    pub(crate) fn looks_first(&self) -> bool {
+    pub fn looks_first(&self) -> bool {
         use Wanted::{Change, Read};
         matches!(self.wanted, Read | Change(Update { is_poll: true, .. }) | Wanted::Upkeep(Upkeep::ReadOutbox(_)))
             && self.resolution.is_none()
     }
 
     /// The result if the chosen `row` settles the request without a proposal.
-    pub(crate) fn seen(&self, row: Option<&ReadRow>) -> Option<Ended> {
+    pub fn seen(&self, row: Option<&ReadRow>) -> Option<Ended> {
         let current = Current::of(row);
         match (&self.wanted, row.and_then(ReadRow::intent).filter(|intent| intent.write.is_some())) {
             (Wanted::Read, None) => Some(Ended::Holds(current)),
@@ -178,13 +178,13 @@ impl Proposer {
     }
 
     /// The newest row of all that replicas hold.
-    pub(crate) fn newest(votes: &BTreeMap<NodeId, Option<Vote>>) -> Option<&ReadRow> {
+    pub fn newest(votes: &BTreeMap<NodeId, Option<Vote>>) -> Option<&ReadRow> {
         let rows = votes.values().filter_map(|vote| vote.as_ref()?.row.as_ref());
         rows.reduce(|newest, row| if covers(newest, row) { newest } else { row })
     }
 
     /// The newest reported row and whether it is chosen; `None` while further responses could change that.
-    pub(crate) fn look(
+    pub fn look(
         votes: &BTreeMap<NodeId, Option<Vote>>,
         (configuration, required): (&Configuration, usize),
         epoch: u64,
@@ -204,7 +204,7 @@ impl Proposer {
     }
 
     /// The result of an earlier ballot that `newest` builds on. `Some(None)` if its history is too short to tell.
-    pub(super) fn earlier_result(&self, newest: Option<&ReadRow>) -> Option<Option<Ended>> {
+    pub(crate) fn earlier_result(&self, newest: Option<&ReadRow>) -> Option<Option<Ended>> {
         let mut made = None;
         for (version, ended) in &self.sent {
             // A row with a lower stamp cannot include this attempt, which would supersede it.
@@ -221,13 +221,13 @@ impl Proposer {
     }
 
     /// Records that the row with this stamp applies the request, and returns `ended`.
-    pub(super) fn send(&mut self, stamp: Stamp, ended: Ended) -> Ended {
+    pub(crate) fn send(&mut self, stamp: Stamp, ended: Ended) -> Ended {
         self.sent.push((stamp, ended.clone()));
         ended
     }
 
     /// Whether a result stays true whatever becomes of the rows that were sent.
-    pub(super) fn is_settled_by(&self, ended: Option<&Ended>) -> bool {
+    pub(crate) fn is_settled_by(&self, ended: Option<&Ended>) -> bool {
         use Ended::{Blocked, Lost, Made, Staged, Void};
         !self.may_have_applied() || matches!(ended, Some(Made(..) | Staged(..) | Lost | Void(_) | Blocked(_)) | None)
     }

@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use engine::world::Rng;
+use stormglass_world::Rng;
 
 use super::*;
-use crate::replica_set::{Configuration, Disk};
-use crate::versioning::covers;
-use crate::world::NodeId;
+use stormglass_model::versioning::covers;
+use stormglass_protocol::replica_set::{Configuration, Disk};
+use stormglass_world::NodeId;
 
 const REPLICAS: u16 = 3;
 const PROPOSERS: u16 = 3;

@@ -11,32 +11,32 @@
 //! replaces that key's row, because `told` can no longer be derived afterwards.
 
 use super::Ballot;
-use crate::versioning::Stamp;
+use stormglass_model::versioning::Stamp;
 
 /// A promise to accept nothing below a ballot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct Promise {
-    pub(crate) ballot: Ballot,
+pub struct Promise {
+    pub ballot: Ballot,
     /// The ballot of the row returned to the proposer; the lowest one if several proposers are outstanding.
-    pub(crate) told: Option<Ballot>,
+    pub told: Option<Ballot>,
 }
 
 /// A replica's acceptor state for one key.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Acceptor {
+pub struct Acceptor {
     /// The highest promise in any epoch.
-    pub(crate) promised: Option<Promise>,
+    pub promised: Option<Promise>,
     /// The ballot of its row.
-    pub(crate) held: Option<Ballot>,
+    pub held: Option<Ballot>,
 }
 
 /// A higher ballot exists. The proposer must exceed this stamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Refused(pub(crate) Stamp);
+pub struct Refused(pub Stamp);
 
 impl Acceptor {
     /// The state that results from also honouring the partition's promise.
-    pub(crate) fn under(self, partition: Option<Ballot>) -> Self {
+    pub fn under(self, partition: Option<Ballot>) -> Self {
         let highest = self.promised.map(|promise| promise.ballot).max(self.held);
         match partition.filter(|ballot| Some(*ballot) > highest) {
             Some(ballot) => Self { promised: Some(Promise { ballot, told: self.told(ballot.epoch) }), ..self },
@@ -46,7 +46,7 @@ impl Acceptor {
 
     /// Checks that the partition may be promised to `ballot`, and that this key has nothing higher. Returns `false` if it already is.
     /// The proposer's first request must find a lower promise, or a restarted node could use one twice.
-    pub(crate) fn claim(self, partition: Option<Ballot>, ballot: Ballot, is_first: bool) -> Result<bool, Refused> {
+    pub fn claim(self, partition: Option<Ballot>, ballot: Ballot, is_first: bool) -> Result<bool, Refused> {
         if let Some(promised) = partition.filter(|promised| *promised > ballot || (is_first && *promised == ballot)) {
             return Err(Refused(promised.stamp));
         }
@@ -58,14 +58,14 @@ impl Acceptor {
     }
 
     /// The promise to store for this key when repair replaces its row with one at `ballot`, if any.
-    pub(crate) fn before_repair(self, partition: Option<Ballot>, ballot: Ballot) -> Option<Promise> {
+    pub fn before_repair(self, partition: Option<Ballot>, ballot: Ballot) -> Option<Promise> {
         let partition = partition.filter(|promised| promised.epoch == ballot.epoch && *promised > ballot);
         self.under(partition).promised.filter(|promise| Some(*promise) != self.promised)
     }
 
     /// Promises to accept nothing below `ballot`. No ballot is promised twice, because a node whose clock stepped back might reuse it for
     /// another value.
-    pub(crate) fn prepare(self, ballot: Ballot) -> Result<Promise, Refused> {
+    pub fn prepare(self, ballot: Ballot) -> Result<Promise, Refused> {
         let promised = self.promised.map(|promise| promise.ballot).filter(|promised| *promised >= ballot);
         // A key's stamps must increase across epochs too: versions and GC watermarks depend on it.
         let held = self.held.map(|held| held.stamp).filter(|held| *held >= ballot.stamp);
@@ -76,7 +76,7 @@ impl Acceptor {
     }
 
     /// Checks that a row may be accepted at `ballot`, with a promise of `next` to the same proposer. Returns `false` if already done.
-    pub(crate) fn accept(self, ballot: Ballot, next: Option<Ballot>) -> Result<bool, Refused> {
+    pub fn accept(self, ballot: Ballot, next: Option<Ballot>) -> Result<bool, Refused> {
         let promised = self.promised.map(|promise| promise.ballot);
         if self.held == Some(ballot) && self.votes(ballot.epoch) && (next.is_none() || promised == next) {
             return Ok(false);
@@ -86,7 +86,7 @@ impl Acceptor {
     }
 
     /// Whether the stored row counts as a vote in this epoch: every outstanding higher proposer has seen it.
-    pub(crate) fn votes(self, epoch: u64) -> bool {
+    pub fn votes(self, epoch: u64) -> bool {
         self.outstanding(epoch).is_none_or(|promise| promise.told == self.held)
     }
 
@@ -104,7 +104,7 @@ impl Acceptor {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::world::NodeId;
+    use stormglass_world::NodeId;
 
     fn ballot(epoch: u64, time: u64) -> Ballot {
         Ballot::new(epoch, Stamp { time, node: NodeId(1) })

@@ -10,41 +10,41 @@
 
 use std::collections::BTreeSet;
 
-use engine::world::{Limit, probe};
+use stormglass_world::{Limit, probe};
 
 use super::state::State;
 use super::{Ballot, Effect, Ended, Proposer, Rejection, Update, Upkeep, Wanted, Written};
-use crate::documents::DocumentError;
-use crate::outcome::{Cause, Error, ErrorCode};
-use crate::versioning::{Applied, Holder, ReadRow, Receipts, Status};
+use stormglass_model::documents::DocumentError;
+use stormglass_model::versioning::{Applied, Holder, ReadRow, Receipts, Status};
+use stormglass_protocol::outcome::{Cause, Error, ErrorCode};
 
 /// The most requests in one ballot.
-pub(crate) const BATCH_MAX: Limit<usize> = Limit::new("requests in a ballot", 256, 1);
+pub const BATCH_MAX: Limit<usize> = Limit::new("requests in a ballot", 256, 1);
 
 /// No further request joins a batch that has computed this many bytes.
 const BATCH_BYTES: Limit<usize> = Limit::new("bytes computed in a ballot", 8 << 20, 1);
 
 /// The next action after a majority has promised.
 #[derive(Debug)]
-pub(crate) struct Decision {
+pub struct Decision {
     /// The row to propose. The results hold only once it is accepted.
-    pub(crate) row: Option<ReadRow>,
+    pub row: Option<ReadRow>,
     /// For the first requests, at least one; the rest wait for another ballot. `None` if it is unknown whether an earlier ballot applied
     /// the request.
-    pub(crate) results: Vec<Option<Ended>>,
+    pub results: Vec<Option<Ended>>,
 }
 
 /// The newest row of the majority that promised a ballot.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Newest<'r> {
-    pub(crate) row: Option<&'r ReadRow>,
-    pub(crate) is_chosen: bool,
+pub struct Newest<'r> {
+    pub row: Option<&'r ReadRow>,
+    pub is_chosen: bool,
     /// If so, the batch begins by deleting the value.
-    pub(crate) has_expired: bool,
+    pub has_expired: bool,
     /// The same for the value of its intent, if that commits.
-    pub(crate) staged_has_expired: bool,
+    pub staged_has_expired: bool,
     /// The keyspace's change feed in the ballot's epoch.
-    pub(crate) feed: Option<u32>,
+    pub feed: Option<u32>,
 }
 
 /// A result whose version is not known yet.
@@ -62,12 +62,12 @@ enum Step {
 }
 
 /// Whether a result says anything about the row that it came from.
-pub(crate) fn is_observation(ended: &Option<Ended>) -> bool {
+pub fn is_observation(ended: &Option<Ended>) -> bool {
     !matches!(ended, None | Some(Ended::Blocked(_)))
 }
 
 /// Decides what to propose under `ballot`.
-pub(crate) fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> Decision {
+pub fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> Decision {
     let mut receipts = Receipts::of(newest.row);
     let (steps, versions) = evaluate(proposers, ballot, newest, &receipts);
     let (mut state, mut results) = (State::new(newest, ballot, versions), Vec::with_capacity(steps.len()));
@@ -249,9 +249,9 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::register::{Current, Resolution};
-    use crate::versioning::{Stamp, Tagged, TransactionId};
-    use crate::world::NodeId;
+    use crate::{Current, Resolution};
+    use stormglass_model::versioning::{Stamp, Tagged, TransactionId};
+    use stormglass_world::NodeId;
 
     fn ballot(time: u64) -> Ballot {
         Ballot::new(1, Stamp { time, node: NodeId(1) })
@@ -340,7 +340,8 @@ mod tests {
         let holder = Holder { transaction: TransactionId::new(0, NodeId(1), 0, number), since: 0 };
         let Wanted::Change(update) = add(None).wanted else { unreachable!() };
         let mut proposer = Proposer::new(Wanted::Stage(holder, update));
-        proposer.id = Some(crate::versioning::RequestId { number, deadline: u64::MAX, ..Default::default() });
+        proposer.id =
+            Some(stormglass_model::versioning::RequestId { number, deadline: u64::MAX, ..Default::default() });
         proposer
     }
 

@@ -12,8 +12,8 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 
 use super::{Ballot, Current, Effect, Ended, Newest, Proposer, Update, Wanted, Written, decide};
-use crate::versioning::{Agreed, ReadRow, RequestId, Stamp, Tagged};
-use crate::world::NodeId;
+use stormglass_model::versioning::{Agreed, ReadRow, RequestId, Stamp, Tagged};
+use stormglass_world::NodeId;
 
 /// Ballots have this time, or `LATE`, plus a little.
 const EARLY: u64 = 1_000;

@@ -4,22 +4,22 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::api::Current;
-use crate::documents::DocumentError;
-use crate::outcome::Error;
-use crate::versioning::{Expires, Tagged};
+use stormglass_api::Current;
+use stormglass_model::documents::DocumentError;
+use stormglass_model::versioning::{Expires, Tagged};
+use stormglass_protocol::outcome::Error;
 
 /// A value to write, or a tombstone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Written {
-    pub(crate) value: Option<Tagged>,
+pub struct Written {
+    pub value: Option<Tagged>,
     /// For the client.
-    pub(crate) warnings: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 impl Written {
     /// Sets the expiry. Without one, the value keeps that of `current`.
-    pub(crate) fn expiring(self, expires: Option<Expires>, current: &Current) -> Self {
+    pub fn expiring(self, expires: Option<Expires>, current: &Current) -> Self {
         let expires = expires.unwrap_or(current.value.as_ref().and_then(|value| value.expires));
         Self { value: self.value.map(|value| Tagged { expires, ..value }), ..self }
     }
@@ -27,7 +27,7 @@ impl Written {
 
 /// Why a change cannot be made to the current value.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Rejection {
+pub enum Rejection {
     /// A patch or an increment does not apply to it.
     Inapplicable(DocumentError),
     /// The result is not allowed in the keyspace.
@@ -38,7 +38,7 @@ pub(crate) enum Rejection {
 
 /// What an update does to one state.
 #[derive(Debug, Clone)]
-pub(crate) enum Effect {
+pub enum Effect {
     Write(Written),
     /// It only reads.
     Keep,
@@ -49,20 +49,20 @@ pub(crate) enum Effect {
 
 /// A pure function that may be evaluated once for each ballot.
 #[derive(Clone)]
-pub(crate) struct Update {
+pub struct Update {
     effect: Arc<dyn Fn(&Current) -> Effect + Send + Sync>,
     /// Whether clients repeat it while it fails, as they do to acquire a lock.
-    pub(crate) is_poll: bool,
+    pub is_poll: bool,
     /// Whether the client is told the new value, which a receipt must then keep.
-    pub(crate) returns_value: bool,
+    pub returns_value: bool,
 }
 
 impl Update {
-    pub(crate) fn new(effect: impl Fn(&Current) -> Effect + Send + Sync + 'static) -> Self {
+    pub fn new(effect: impl Fn(&Current) -> Effect + Send + Sync + 'static) -> Self {
         Self { effect: Arc::new(effect), is_poll: false, returns_value: false }
     }
 
-    pub(crate) fn effect(&self, current: &Current) -> Effect {
+    pub fn effect(&self, current: &Current) -> Effect {
         (self.effect)(current)
     }
 }

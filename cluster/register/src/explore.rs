@@ -10,8 +10,8 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use super::{Acceptor, Ballot, Leadership, Promise};
-use crate::versioning::Stamp;
-use crate::world::NodeId;
+use stormglass_model::versioning::Stamp;
+use stormglass_world::NodeId;
 
 const KEY: &[u8] = b"k";
 

@@ -17,7 +17,10 @@
 //! vote while an outstanding proposer has seen a different one. A value is chosen when a majority votes for it under one ballot of the
 //! current epoch. A read returns a chosen value immediately; otherwise it re-proposes the newest row.
 //!
-//! This module does no I/O. `replica/acceptor.rs` persists promises and rows; `coordinator/caspaxos.rs` exchanges the messages.
+//! This package does no I/O, and is not a stable API. In the node, `replica/acceptor.rs` persists promises and rows, and
+//! `coordinator/caspaxos.rs` exchanges the messages.
+
+#![doc(hidden)]
 
 mod acceptor;
 mod batch;
@@ -32,39 +35,39 @@ mod state;
 mod tests;
 mod update;
 
-use crate::versioning::{ReadRow, Stamp};
+use stormglass_model::versioning::{ReadRow, Stamp};
 
-pub(crate) use crate::api::{Condition, Requirement};
-pub(crate) use crate::api::{Current, Resolution, Upkeep};
-pub(crate) use acceptor::{Acceptor, Promise, Refused};
-pub(crate) use batch::{BATCH_MAX, Decision, Newest, decide, is_observation};
-pub(crate) use leadership::Leadership;
-pub(crate) use proposer::{Ended, Proposer, Standing, Tally, Vote, Wanted};
-pub(crate) use update::{Effect, Rejection, Update, Written};
+pub use acceptor::{Acceptor, Promise, Refused};
+pub use batch::{BATCH_MAX, Decision, Newest, decide, is_observation};
+pub use leadership::Leadership;
+pub use proposer::{Ended, Proposer, Standing, Tally, Vote, Wanted};
+pub use stormglass_api::{Condition, Requirement};
+pub use stormglass_api::{Current, Resolution, Upkeep};
+pub use update::{Effect, Rejection, Update, Written};
 
 /// A CASPaxos ballot, ordered by epoch, promise and stamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Ballot {
-    pub(crate) epoch: u64,
+pub struct Ballot {
+    pub epoch: u64,
     /// Never above `stamp`, and of the same node.
-    pub(crate) promise: Stamp,
-    pub(crate) stamp: Stamp,
+    pub promise: Stamp,
+    pub stamp: Stamp,
 }
 
 impl Ballot {
     /// A ballot that is its own promise.
-    pub(crate) fn new(epoch: u64, stamp: Stamp) -> Self {
+    pub fn new(epoch: u64, stamp: Stamp) -> Self {
         Self { epoch, promise: stamp, stamp }
     }
 
     /// The ballot under which a row was accepted.
-    pub(crate) fn of(row: &ReadRow) -> Self {
+    pub fn of(row: &ReadRow) -> Self {
         let (epoch, promise, stamp) = row.rank();
         Self { epoch, promise, stamp }
     }
 
     /// The partition promise that it relies on, if any.
-    pub(crate) fn partition_promise(self) -> Option<Stamp> {
+    pub fn partition_promise(self) -> Option<Stamp> {
         (self.promise != self.stamp).then_some(self.promise)
     }
 }

@@ -5,27 +5,27 @@
 //! ```
 
 use super::{Ballot, Current, Ended, Newest, Resolution, Written};
-use crate::versioning::{Agreed, Cause, Holder, Intent, Outbox, ReadRow, Receipts, Row, Stamp, Tagged};
+use stormglass_model::versioning::{Agreed, Cause, Holder, Intent, Outbox, ReadRow, Receipts, Row, Stamp, Tagged};
 
 #[derive(Debug, Clone)]
-pub(super) struct State {
-    pub(super) current: Current,
-    pub(super) intent: Option<Intent>,
+pub(crate) struct State {
+    pub(crate) current: Current,
+    pub(crate) intent: Option<Intent>,
     /// The feed that gets the changes, if the keyspace has one.
     feed: Option<u32>,
     outbox: Outbox,
     has_expired: bool,
     staged_has_expired: bool,
-    pub(super) is_changed: bool,
+    pub(crate) is_changed: bool,
     /// The stamp of the last version of this ballot, and how many versions are still to come.
     last: Stamp,
     versions_left: u64,
-    pub(super) versions_used: u64,
+    pub(crate) versions_used: u64,
 }
 
 impl State {
     /// With 0 for `versions`, every write gets the ballot's stamp. That serves to count them.
-    pub(super) fn new(newest: Newest<'_>, ballot: Ballot, versions: u64) -> Self {
+    pub(crate) fn new(newest: Newest<'_>, ballot: Ballot, versions: u64) -> Self {
         let Newest { row, has_expired, staged_has_expired, feed, .. } = newest;
         Self {
             current: Current::of(row),
@@ -56,7 +56,7 @@ impl State {
     }
 
     /// Removes what stands before a request: the intent of a decided transaction, and then an expired value.
-    pub(super) fn clear(&mut self, resolution: Option<Resolution>) {
+    pub(crate) fn clear(&mut self, resolution: Option<Resolution>) {
         if let Some(Resolution { transaction, is_committed, changes }) = resolution
             && let Some(intent) = self.intent.take_if(|intent| intent.holder.transaction == transaction)
         {
@@ -73,14 +73,14 @@ impl State {
         }
     }
 
-    pub(super) fn write(&mut self, value: Option<Tagged>) -> Stamp {
+    pub(crate) fn write(&mut self, value: Option<Tagged>) -> Stamp {
         let version = self.next_version();
         self.replace(version, value, Cause::Write);
         version
     }
 
     /// Returns the version that a commit would give the key.
-    pub(super) fn stage(&mut self, holder: Holder, written: Option<&Written>) -> Stamp {
+    pub(crate) fn stage(&mut self, holder: Holder, written: Option<&Written>) -> Stamp {
         let version = self.next_version();
         self.intent = Some(Intent { holder, write: written.map(|written| (version, written.value.clone())) });
         (self.staged_has_expired, self.is_changed) = (false, true);
@@ -88,28 +88,28 @@ impl State {
     }
 
     /// What a reader learns. An intent matters to it only if it writes, or keeps an expired value.
-    pub(super) fn read(&self) -> Ended {
+    pub(crate) fn read(&self) -> Ended {
         match self.intent.clone().filter(|intent| intent.write.is_some() || self.has_expired) {
             Some(intent) => Ended::Covered(self.current.clone(), Box::new(intent)),
             None => Ended::Holds(self.current.clone()),
         }
     }
 
-    pub(super) fn is_backlogged(&self) -> bool {
+    pub(crate) fn is_backlogged(&self) -> bool {
         self.outbox.is_full()
     }
 
-    pub(super) fn changes(&self, feed: u32) -> Ended {
+    pub(crate) fn changes(&self, feed: u32) -> Ended {
         let outbox = Some(&self.outbox).filter(|_| self.feed == Some(feed));
         Ended::Changes(outbox.map(|outbox| outbox.changes(self.current.value.as_ref())).unwrap_or_default())
     }
 
-    pub(super) fn trim(&mut self, published: Stamp) {
+    pub(crate) fn trim(&mut self, published: Stamp) {
         self.is_changed |= self.outbox.trim(published);
     }
 
     /// The row that proposes this state in place of `newest`.
-    pub(super) fn into_row(self, newest: Option<&ReadRow>, ballot: Ballot, receipts: Receipts) -> ReadRow {
+    pub(crate) fn into_row(self, newest: Option<&ReadRow>, ballot: Ballot, receipts: Receipts) -> ReadRow {
         let Current { value, version } = self.current;
         let version = version.unwrap_or(Stamp::NEVER);
         let agreed = match newest.filter(|row| row.version() == version) {
