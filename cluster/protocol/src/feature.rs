@@ -138,6 +138,8 @@ features! {
     TypedProtocol = 5, "the typed encoding of this request";
     /// A node asks another about a request before it repeats it, and tells it which nodes are slow.
     Inquiries = 5, "asking about a request";
+    /// An epoch that concerns one keyspace leaves the ballots and votes of all others in force.
+    ScopedEpochs = 5, "an epoch for one keyspace";
 }
 
 impl Feature {

@@ -196,6 +196,7 @@ impl Metadata {
         if self.keyspaces().get(TRANSACTIONS).is_none() {
             self.create_internal(TRANSACTIONS, self.record_factor(|_, now| now))?;
             // The nodes of a backup are in one epoch, and so agree on whether there are records to hold.
+            self.scope_next_epoch(None);
             self.next_epoch();
         }
         Ok(Done::GateOpen("transactions".to_string()))
@@ -203,12 +204,13 @@ impl Metadata {
 
     /// Enables a feed, changes its retention, or with `None` disables it.
     pub(super) fn set_feed(&mut self, keyspace: &str, retention_micros: Option<u64>) -> Result<Done, Refused> {
-        let replication = self.linearizable(keyspace)?.replication;
+        let Keyspace { id, replication, .. } = self.linearizable(keyspace)?;
         let (document, name) = (format!("feed/{keyspace}"), format!("/feed/{keyspace}"));
         match (self.table.get::<Feed>(&document).filter(|feed| feed.store.is_some()), retention_micros) {
             (None, None) => {}
             (None, Some(retention_micros)) => {
                 let store = Some(self.create_internal(&name, replication)?);
+                self.scope_next_epoch(Some(id));
                 let epoch = self.fence_tracking();
                 self.table.put(document, &Feed { store, epoch, retention_micros, ..Feed::default() });
             }
@@ -256,6 +258,7 @@ impl Metadata {
         } else if !self.table.has(&document) {
             let store = self.create_internal(&format!("/{document}"), replication)?;
             self.table.put(document, &Uniqueness { store, round: 0, is_built: false });
+            self.scope_next_epoch(Some(id));
             self.fence_tracking();
         }
         Ok(Done::KeyspaceChanged(keyspace.to_string()))
@@ -379,6 +382,19 @@ mod tests {
         assert!(apply(&mut metadata, Command::SetReplication { keyspace: "users".to_string(), replication: 3 }));
         assert_eq!(Vec::from_iter(metadata.targets().into_values()), [3; 3]);
         assert_eq!(Metadata::decode(&metadata.encode()).unwrap().keyspaces(), metadata.keyspaces());
+    }
+
+    #[test]
+    fn a_feed_or_an_index_voids_only_the_votes_of_its_own_keyspace() {
+        let mut metadata = cluster();
+        let users = metadata.keyspaces().get("users").unwrap().id;
+        let records = metadata.keyspaces().get(TRANSACTIONS).unwrap().id;
+        let epochs = |metadata: &Metadata| {
+            [users, records].map(|id| metadata.placement().unwrap().of_keyspace(id, 1).unwrap().ballot_epoch())
+        };
+        assert_eq!(epochs(&metadata), [4, 1]);
+        assert!(apply(&mut metadata, Command::AcceptLoss { node: NodeId(2) }));
+        assert_eq!(epochs(&metadata), [metadata.plan().unwrap().epoch; 2]);
     }
 
     #[test]

@@ -170,6 +170,7 @@ impl Metadata {
         self.table.put(format!("kind/{keyspace}"), &Kind::Wide(layout));
         // Start an epoch to fence nodes that still drop cells under the old retention rules.
         if let Some(plan) = self.plan().cloned() {
+            self.scope_next_epoch(None);
             self.put_plan(&Plan { epoch: plan.epoch + 1, ..plan });
         }
         Ok(Done::KeyspaceChanged(keyspace.to_string()))

@@ -148,6 +148,7 @@ impl Metadata {
         if !matches!(step, MigrationStep::Pause | MigrationStep::Resume)
             && let Some(plan) = self.plan().cloned()
         {
+            self.scope_next_epoch(Some(settings.id));
             self.put_plan(&Plan { epoch: plan.epoch + 1, ..plan });
         }
         Ok(Done::Migrated(keyspace.to_string(), number, step.turn()))
@@ -161,7 +162,7 @@ impl Metadata {
         version: u32,
         migrations: u32,
     ) -> Result<Done, Refused> {
-        self.existing(keyspace)?;
+        let id = self.existing(keyspace)?.id;
         if self.keyspaces().kind(keyspace) != Kind::Document {
             return Err(Refused::NotDocuments(keyspace.to_string()));
         }
@@ -176,6 +177,7 @@ impl Metadata {
         self.table.put(format!("origin/{keyspace}"), &origin);
         // Start an epoch, so that nodes that still accept version 0 cannot reach a quorum.
         if let Some(plan) = self.plan().cloned() {
+            self.scope_next_epoch(Some(id));
             self.put_plan(&Plan { epoch: plan.epoch + 1, ..plan });
         }
         Ok(Done::KeyspaceChanged(keyspace.to_string()))

@@ -21,7 +21,7 @@ use stormglass_world::{Clock, Instant, World, probe};
 use super::fail_fast::{Wanted as Asked, in_vain};
 use super::inquiries::INTERVAL_MAX;
 use super::leaderships::Led;
-use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
+use super::proposal_queue::{Pending, Place, Terms, Turn, WAITING_MAX};
 use super::vote_failures::{hidden_by_other_writes, not_its_turn, refused, timed_out};
 use super::votes::Votes;
 use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Tried, majority};
@@ -379,7 +379,7 @@ impl Coordinator {
 
     /// Reads without proposing anything; `None` when the replicas do not agree.
     async fn look(&self, agreement: &mut Agreement, asking: &Asking, report: &mut ConsistencyReport) -> Option<Round> {
-        let epoch = self.placement.epoch();
+        let epoch = self.placement.ballot_epoch();
         let clock = self.world.clock();
         let counted = (asking.configuration(), asking.required);
         let look = ReplicaRequest::Vote(ReplicaVote { key: agreement.key.clone(), ..Default::default() });
@@ -469,7 +469,7 @@ impl Coordinator {
         let staged = held.and_then(ReadRow::intent).and_then(Intent::value);
         let staged_has_expired = staged.is_some_and(|value| self.has_expired(&agreement.key, value.expires));
         let newest = Newest { row: held, is_chosen, has_expired, staged_has_expired, feed: agreement.feed };
-        let (batch, Decision { row, results }) = decide(&waiting, agreement.level, ballot, newest);
+        let (batch, Decision { row, results }) = decide(&waiting, (self.placement.epoch(), agreement.level), ballot, newest);
         let Some(row) = row else {
             let returned = held.filter(|_| results.iter().any(register::is_observation));
             returned.iter().for_each(|row| self.replica.check_returned(&agreement.key, row, Level::Quorum));
@@ -527,7 +527,7 @@ impl Coordinator {
         report: &mut ConsistencyReport,
         turn: &mut Turn,
     ) -> Result<Prepared, Round> {
-        let epoch = self.placement.epoch();
+        let epoch = self.placement.ballot_epoch();
         let last = turn.take(epoch, self.world.clock().now()).filter(|_| agreement.beaten == 0);
         let last_row = last.as_ref().map(|(row, _)| row);
         if let Some(prepared) = self.prepare_as_leader(agreement, asking, report, last_row).await? {
@@ -555,11 +555,11 @@ pub(super) fn above_batch(stamp: Stamp) -> Stamp {
 /// Decides for those of the `waiting` requests that are still there and fit the ballot, and returns them. The first always does.
 fn decide<'w>(
     waiting: &'w [Arc<Pending>],
-    level: Level,
+    terms: Terms,
     ballot: Ballot,
     newest: Newest<'_>,
 ) -> (Vec<&'w Pending>, Decision) {
-    let lent = waiting.iter().filter_map(|pending| Some((&**pending, pending.lend((ballot.epoch, level))?)));
+    let lent = waiting.iter().filter_map(|pending| Some((&**pending, pending.lend(terms)?)));
     let (batch, mut proposers): (Vec<&Pending>, Vec<Proposer>) = lent.unzip();
     let decision = register::decide(&mut Vec::from_iter(&mut proposers), ballot, newest);
     batch.iter().zip(proposers).for_each(|(pending, proposer)| pending.give_back(proposer));

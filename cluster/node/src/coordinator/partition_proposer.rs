@@ -80,7 +80,7 @@ impl Coordinator {
                 && self.world.buggify().fires_one_in(8, "a partition is claimed with its last promise")
         };
         let stamp = self.ballot(ahead, agreement.deadline).await;
-        let promised = Ballot::new(self.placement.epoch(), last.filter(repeats).unwrap_or(stamp));
+        let promised = Ballot::new(self.placement.ballot_epoch(), last.filter(repeats).unwrap_or(stamp));
         let claimed = self.read_under(promised, true, agreement, asking, report).await;
         let now = self.world.clock().now();
         let Ok(Some(prepared)) = claimed else {

@@ -147,11 +147,12 @@ impl Healer {
         self.is_swept = is_swept;
     }
 
-    /// Ensures that this node has applied an epoch after `served_in`.
+    /// Ensures that this node has applied an epoch after `served_in` that concerns all keyspaces.
     async fn fence(&mut self, context: &NodeContext, group: &Group) -> Result<(), String> {
         let clock = context.world.clock();
-        let after_epoch = self.served_in;
-        if group.placement().epoch() <= after_epoch {
+        let placement = group.placement();
+        let after_epoch = placement.epoch();
+        if placement.cluster_wide_epoch() <= self.served_in {
             self.fences += 1;
             let client = context.world.rng(&format!("healing fence {}", self.fences)).next_u64();
             let read = Request::Read { prefix: "placement".to_string(), after: String::new(), stale: false };
@@ -161,13 +162,13 @@ impl Healer {
                 && epoch == after_epoch
             {
                 probe("healing: a new epoch is requested as a fence");
-                // Refused if another change came first, which fences just as well.
+                // Refused if another change came first. If that is no fence, the next pass asks again.
                 let place = Request::Change(Command::Place { after_epoch, nodes, replication });
                 let _ = group.execute(place, (client, 1), TIMEOUT).await;
             }
         }
         let deadline = clock.now() + TIMEOUT;
-        while group.view().status.epoch.min(group.placement().epoch()) <= after_epoch {
+        while group.view().status.epoch.min(group.placement().cluster_wide_epoch()) <= self.served_in {
             if clock.now() >= deadline {
                 return Err("waiting for the metadata group to start a new epoch".to_string());
             }

@@ -88,7 +88,7 @@ impl Replica {
     ) -> Result<Result<Vote, Refused>, Refusal> {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         self.judge_proposal(key, stamp)?;
-        let ballot = Ballot::new(self.placement.epoch(), stamp);
+        let ballot = Ballot::new(self.placement.ballot_epoch(), stamp);
         loop {
             let found = self.find(&keys).await?;
             match found.of_key.claim(found.of_partition, ballot, is_first) {
@@ -117,7 +117,7 @@ impl Replica {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         self.judge_proposal(key, stamp)?;
         let taken = self.load.take_prepare(&keys.promise, stamp, self.world.clock().now())?;
-        let ballot = Ballot::new(self.placement.epoch(), stamp);
+        let ballot = Ballot::new(self.placement.ballot_epoch(), stamp);
         loop {
             let found = self.find(&keys).await?;
             let promise = match found.acceptor().prepare(ballot) {
@@ -145,11 +145,11 @@ impl Replica {
     ) -> Result<Result<Stamp, Refused>, Refusal> {
         let new = ReadRow::decode(row).map_err(|error| Refusal::definite(error.to_string()))?;
         let ballot = Ballot::of(&new);
-        if ballot.epoch != self.placement.epoch() {
+        if ballot.epoch != self.placement.ballot_epoch() {
             return Err(Refusal::definite(format!(
                 "the proposal is for epoch {}, but the replica is in epoch {}",
                 ballot.epoch,
-                self.placement.epoch()
+                self.placement.ballot_epoch()
             )));
         }
         let keys = self.keys_of_vote(key, Request::Write)?;
@@ -288,17 +288,17 @@ impl Replica {
         if row.agreed.is_none() {
             return Ok(true);
         }
-        if row.epoch() != self.placement.epoch() {
+        if row.epoch() != self.placement.ballot_epoch() {
             return Ok(false);
         }
         let promise_key = promise_key(self.placement.keyspace(), self.placement.partition_of(key), key);
         // The partition's promise changes no vote until it has been written down for the key.
         let (promised, _) = self.read_promise(&promise_key, snapshot).await?;
-        Ok(Acceptor { promised, held: Some(Ballot::of(row)) }.votes(self.placement.epoch()))
+        Ok(Acceptor { promised, held: Some(Ballot::of(row)) }.votes(self.placement.ballot_epoch()))
     }
 
     fn vote(&self, found: Found) -> Vote {
-        Vote { is_vote: found.acceptor().votes(self.placement.epoch()), row: found.row }
+        Vote { is_vote: found.acceptor().votes(self.placement.ballot_epoch()), row: found.row }
     }
 
     /// Writes and syncs the batch. Returns `false` if the row or promise changed concurrently.

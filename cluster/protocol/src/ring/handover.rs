@@ -44,6 +44,17 @@ struct Pending {
     partitions: BTreeSet<PartitionId>,
 }
 
+/// Consecutive epochs that have changed no replica set, and have each concerned at most one keyspace.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct ScopedEpochs {
+    /// The epoch before them, which concerned all keyspaces.
+    after: u64,
+    /// The last of them. In any other epoch the record is void, so a command that begins an ordinary epoch need not clear it.
+    until: u64,
+    /// By keyspace id, the last of them that concerned it.
+    keyspaces: BTreeMap<u32, u64>,
+}
+
 /// The hand-over record of a placement.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[doc(hidden)]
@@ -62,6 +73,8 @@ pub struct Handover {
     /// The epoch that began with the latest change feed or unique index. A node proposes only once it has applied that change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tracking_epoch: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    scoped: Option<ScopedEpochs>,
 }
 
 #[doc(hidden)]
@@ -72,6 +85,24 @@ impl Handover {
 
     pub fn cluster_version(&self) -> u32 {
         self.cluster_version.unwrap_or(Feature::Handover.since())
+    }
+
+    /// Records that the epoch after `epoch` concerns at most `keyspace`, and forgets the keyspaces that were removed.
+    pub fn scope_next_epoch(&mut self, epoch: u64, keyspace: Option<u32>, is_removed: impl Fn(u32) -> bool) {
+        let earlier = self.scoped.take().filter(|scoped| scoped.until == epoch);
+        let mut scoped = earlier.unwrap_or(ScopedEpochs { after: epoch, until: epoch, keyspaces: BTreeMap::new() });
+        scoped.until += 1;
+        scoped.keyspaces.retain(|id, _| !is_removed(*id));
+        if let Some(keyspace) = keyspace {
+            scoped.keyspaces.insert(keyspace, scoped.until);
+        }
+        self.scoped = Some(scoped);
+    }
+
+    /// The last epoch up to `epoch` that concerned a keyspace, or with `None` all keyspaces.
+    pub(crate) fn last_fence(&self, epoch: u64, keyspace: Option<u32>) -> u64 {
+        let Some(scoped) = self.scoped.as_ref().filter(|scoped| scoped.until == epoch) else { return epoch };
+        keyspace.and_then(|keyspace| scoped.keyspaces.get(&keyspace).copied()).unwrap_or(scoped.after)
     }
 
     pub fn is_resizing(&self) -> bool {
@@ -113,5 +144,22 @@ impl Handover {
         let pending =
             |((replication, member, backlog), partitions)| Pending { replication, member, backlog, partitions };
         self.pending = groups.into_iter().map(pending).collect();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_scoped_epoch_fences_one_keyspace_and_an_ordinary_one_all() {
+        let fences = |handover: &Handover, epoch| [None, Some(2), Some(3)].map(|id| handover.last_fence(epoch, id));
+        let mut handover = Handover::default();
+        handover.scope_next_epoch(7, Some(2), |_| false);
+        handover.scope_next_epoch(8, None, |_| false);
+        assert_eq!(fences(&handover, 9), [7, 8, 7]);
+        assert_eq!(fences(&handover, 10), [10, 10, 10]);
+        handover.scope_next_epoch(10, Some(3), |_| false);
+        assert_eq!(fences(&handover, 11), [10, 10, 11]);
     }
 }

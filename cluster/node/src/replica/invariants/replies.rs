@@ -125,7 +125,7 @@ impl Check<'_> {
             let promise = promises::ballot_in(&promise)?;
             // No proposal can use a promise below the GC watermark.
             let is_usable =
-                promise.epoch == placement.epoch() && promise.stamp.time >= self.replica.watermarks.of(of).promised;
+                promise.epoch == placement.ballot_epoch() && promise.stamp.time >= self.replica.watermarks.of(of).promised;
             (is_usable && row.epoch == promise.epoch && row < promise).then_some((row.stamp, promise.stamp))
         };
         broken().map_or(Ok(()), |(row, promise)| Err(format!("{}: {row} is below {promise}", key.escape_ascii())))

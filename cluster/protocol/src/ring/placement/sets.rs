@@ -44,6 +44,18 @@ impl Placement {
         self.handover.as_deref()
     }
 
+    /// The epoch of this keyspace's CASPaxos ballots: the last that concerned it. Promises and votes of earlier ones are void.
+    #[doc(hidden)]
+    pub fn ballot_epoch(&self) -> u64 {
+        self.handover().map_or(self.epoch, |handover| handover.last_fence(self.epoch, Some(self.keyspace)))
+    }
+
+    /// The last epoch that concerned all keyspaces. No replica set has changed since.
+    #[doc(hidden)]
+    pub fn cluster_wide_epoch(&self) -> u64 {
+        self.handover().map_or(self.epoch, |handover| handover.last_fence(self.epoch, None))
+    }
+
     /// Whether the cluster had a feature in this placement's epoch. Static membership has none from cluster version 3 on.
     pub fn supports(&self, feature: Feature) -> bool {
         feature.is_in(self.handover().map_or(Feature::ResultCodes.since(), Handover::cluster_version))
