@@ -469,7 +469,8 @@ impl Coordinator {
         let staged = held.and_then(ReadRow::intent).and_then(Intent::value);
         let staged_has_expired = staged.is_some_and(|value| self.has_expired(&agreement.key, value.expires));
         let newest = Newest { row: held, is_chosen, has_expired, staged_has_expired, feed: agreement.feed };
-        let (batch, Decision { row, results }) = decide(&waiting, (self.placement.epoch(), agreement.level), ballot, newest);
+        let (batch, Decision { row, results }) =
+            decide(&waiting, (self.placement.epoch(), agreement.level), ballot, newest);
         let Some(row) = row else {
             let returned = held.filter(|_| results.iter().any(register::is_observation));
             returned.iter().for_each(|row| self.replica.check_returned(&agreement.key, row, Level::Quorum));

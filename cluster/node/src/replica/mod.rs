@@ -13,6 +13,7 @@ mod acknowledged;
 mod admission;
 mod cells;
 mod compare;
+mod contention;
 mod digests;
 mod dropped;
 mod epochs;
@@ -63,6 +64,7 @@ pub(crate) use acceptor::OwnState;
 use acknowledged::Acknowledged;
 use admission::Load;
 pub(crate) use compare::Compared;
+use contention::Contention;
 pub(crate) use digests::serve_with_digests;
 pub(crate) use dropped::DroppedIds;
 pub(crate) use epochs::Epochs;
@@ -199,6 +201,7 @@ pub(crate) struct Parts {
     max_clock_offset: Duration,
     failures: Arc<Failures>,
     load: Load,
+    contention: Arc<Contention>,
     flow: Arc<Flow>,
     watermarks: Arc<GcWatermarks>,
     time: Arc<NodeTime>,
@@ -241,6 +244,7 @@ impl Replica {
             max_clock_offset,
             failures: Arc::default(),
             load: Load::new(metrics.clone()),
+            contention: Arc::default(),
             flow: Arc::default(),
             watermarks: Arc::new(watermarks),
             time: Arc::new(time),
@@ -412,6 +416,7 @@ impl Replica {
         let engine_key = self.own_key(key, Request::Write)?;
         let of = (self.placement.keyspace(), self.placement.partition_of(key));
         let mut taken = None;
+        let mut contender = self.contention.contender(of.1, &engine_key, stamp);
         loop {
             let entry = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
             let held = entry.as_ref().map(|entry| self.decode(entry.value.clone())).transpose()?;
@@ -446,6 +451,13 @@ impl Replica {
             }
             if origin == Origin::New {
                 self.judge(stamp)?;
+                if incoming.siblings.is_none()
+                    && let Err(ended) = contender.take_turn()
+                {
+                    probe("replica: a put waits for another of its key");
+                    ended.await;
+                    continue;
+                }
                 if taken.is_none() {
                     taken = Some(self.load.take(stamp, self.world.clock().now())?);
                 }

@@ -124,8 +124,8 @@ impl Check<'_> {
             let promise = self.shadow.value(&promises::partition_promise_key(of.0, of.1), arrived)??;
             let promise = promises::ballot_in(&promise)?;
             // No proposal can use a promise below the GC watermark.
-            let is_usable =
-                promise.epoch == placement.ballot_epoch() && promise.stamp.time >= self.replica.watermarks.of(of).promised;
+            let is_usable = promise.epoch == placement.ballot_epoch()
+                && promise.stamp.time >= self.replica.watermarks.of(of).promised;
             (is_usable && row.epoch == promise.epoch && row < promise).then_some((row.stamp, promise.stamp))
         };
         broken().map_or(Ok(()), |(row, promise)| Err(format!("{}: {row} is below {promise}", key.escape_ascii())))
