@@ -1,8 +1,8 @@
 //! One replica's page of a scan: the rows of all its partitions, merged in user key order, including tombstones.
 //!
 //! ```text
-//!   partition 3   a    f k          each is read up to `limit` rows, and no further than the current end of the page
-//!   partition 7     c  g   q        merged, cut at `limit`; every row before `complete_until` is in the page
+//!   partition 3   a    f k          the partition that is furthest behind gives its next row, until all are beyond the page
+//!   partition 7     c  g   q        cut at `limit`; every row before `complete_until` is in the page
 //! ```
 
 use std::collections::BTreeMap;
@@ -10,7 +10,8 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 use engine::world::World;
-use engine::{Direction, ScanLimits, ScanPage, Snapshot};
+use engine::{Direction, Iter, ScanLimits, ScanPage, Snapshot};
+use stormglass_world::AnyWorld;
 
 use super::keys::PREFIX_BYTES;
 use super::{Refusal, Replica, keys_of};
@@ -59,24 +60,22 @@ impl Replica {
         let ScanRequest { from, until, order, .. } = request;
         let limit = request.limit as usize;
         self.check_page(limit)?;
-        let page_bytes = self.page_bytes();
         // Enough to show that the page exceeds what may be returned.
-        let read_bytes = page_bytes.min(reply_bytes_max.saturating_mul(2));
+        let read_bytes = self.page_bytes().min(reply_bytes_max.saturating_mul(2));
         let mut page = Merged::new(limit, read_bytes, *order);
         let snapshot = self.db.snapshot();
         let is_held = |partition: &_| self.placement.replicas(*partition).contains(&self.node);
         let held = self.placement.of_range(from, until).filter(is_held);
-        // All partitions together fill about one page; each gives at least one row.
-        let bytes = (page_bytes / held.clone().count().max(1)).clamp(1, read_bytes);
+        let direction = if *order == Order::Ascending { Direction::Forward } else { Direction::Backward };
+        let mut cursors = Cursors::default();
         for partition in held {
-            let limits = ScanLimits { entries: limit, bytes };
             let (from, until) = order.up_to((from.clone(), until.clone()), page.complete_until());
             let keys = keys_of(self.placement.keyspace(), partition, &from, &until);
-            let found = self.read_entries(keys, limits, *order, &snapshot).await?;
-            if let Some(next) = found.next {
-                page.cut_before(&next.slice(PREFIX_BYTES..));
-            }
-            found.entries.into_iter().for_each(|(key, entry)| page.add(key.slice(PREFIX_BYTES..), entry.value));
+            let rows = self.db.iterate(keys, direction, &snapshot).map_err(|error| Refusal::of_read(&error))?;
+            cursors.advance(Box::new(rows), &mut page).await?;
+        }
+        while let Some(rows) = cursors.take_nearest(*order) {
+            cursors.advance(rows, &mut page).await?;
         }
         let mut page = page.into_page();
         if request.is_linearizable {
@@ -113,6 +112,33 @@ impl Replica {
             page.entries.push((key, entry));
         }
         Ok(page)
+    }
+}
+
+/// The partitions that may have further rows for a page, by the last row that each has given.
+#[derive(Default)]
+struct Cursors(BTreeMap<Bytes, Box<Iter<AnyWorld>>>);
+
+impl Cursors {
+    /// Adds a partition's next row to the page, and closes the partitions that are then beyond its end.
+    async fn advance(&mut self, mut rows: Box<Iter<AnyWorld>>, page: &mut Merged) -> Result<(), Refusal> {
+        let Some((key, entry)) = rows.next().await.map_err(|error| Refusal::of_read(&error))? else { return Ok(()) };
+        let key = key.slice(PREFIX_BYTES..);
+        page.add(key.clone(), entry.value);
+        self.0.insert(key, rows);
+        while let Some(end) = page.complete_until()
+            && let Some(furthest) =
+                if page.order == Order::Ascending { self.0.last_entry() } else { self.0.first_entry() }
+            && !page.order.reaches(end, furthest.key())
+        {
+            furthest.remove();
+        }
+        Ok(())
+    }
+
+    fn take_nearest(&mut self, order: Order) -> Option<Box<Iter<AnyWorld>>> {
+        let nearest = if order == Order::Ascending { self.0.pop_first() } else { self.0.pop_last() };
+        nearest.map(|(_, rows)| rows)
     }
 }
 
