@@ -13,6 +13,7 @@ use super::store::head;
 use crate::context::NodeContext;
 use crate::coordinator::{Coordinator, ShardLimits};
 use crate::interceptor::WorkerKind;
+use crate::internal_keys;
 use crate::metadata::Feed;
 use crate::replication::Store;
 use crate::ring::PartitionId;
@@ -57,12 +58,19 @@ fn share(mut sizes: Vec<u64>, max_bytes: u64) -> u64 {
     max_bytes
 }
 
-/// Whether a keyspace's interval has passed. If so, the next one begins.
-fn is_due(last: &mut BTreeMap<u32, Instant>, keyspace: u32, interval: Duration, now: Instant) -> bool {
+/// Whether a keyspace's interval has passed. If so, the next one begins. `wake` is lowered to its end.
+fn is_due(
+    last: &mut BTreeMap<u32, Instant>,
+    keyspace: u32,
+    interval: Duration,
+    now: Instant,
+    wake: &mut Instant,
+) -> bool {
     let is_due = last.get(&keyspace).is_none_or(|last| now >= *last + interval);
     if is_due {
         last.insert(keyspace, now);
     }
+    *wake = (*wake).min(last[&keyspace] + interval);
     is_due
 }
 
@@ -71,25 +79,43 @@ impl FeedLimits {
         Self { context, group, retained: BTreeMap::new(), measured: BTreeMap::new() }
     }
 
-    async fn check(&mut self, coordinator: &Coordinator, feed: Feed) {
+    /// A shard that was never written has nothing to remove. If only this replica lacks its head, repair brings it.
+    async fn apply_retention(&self, coordinator: &Coordinator, store: u32, limits: ShardLimits) {
+        let feed = self.context.coordinator_for(store);
+        for partition in coordinator.placement().all().filter(|partition| coordinator.proposes_for(*partition)) {
+            if let Some(feed) = &feed
+                && matches!(feed.replica().get(&internal_keys::head(partition.0)).await, Ok(None))
+            {
+                continue;
+            }
+            coordinator.note_retention_check(partition, limits);
+        }
+    }
+
+    async fn apply_size_limit(&self, coordinator: &Coordinator, store: u32, limits: ShardLimits, max_bytes: u64) {
+        let sizes = self.measure(store, coordinator.placement().all().collect()).await;
+        let share = share(sizes.values().map(|size| size.bytes).collect(), max_bytes);
+        for (partition, size) in sizes {
+            if (size.needs_counting || size.bytes > share) && coordinator.proposes_for(partition) {
+                coordinator.note_retention_check(partition, ShardLimits { max_bytes: Some(share), ..limits });
+            }
+        }
+    }
+
+    /// Applies the limits of one feed that are due, and lowers `wake` to when the next one is.
+    async fn check(&mut self, keyspace: u32, feed: Feed, now: Instant, wake: &mut Instant) {
         let Some((store, retention)) = feed.store.zip(feed.retention()) else { return };
-        let placement = coordinator.placement();
-        let now = self.context.world.clock().now();
         let limits = ShardLimits { retention_micros: feed.retention_micros, max_bytes: None };
-        if is_due(&mut self.retained, placement.keyspace(), (retention / 4).min(RETENTION_INTERVAL_MAX), now) {
-            let own = placement.all().filter(|partition| coordinator.proposes_for(*partition));
-            own.for_each(|partition| coordinator.note_retention_check(partition, limits));
+        if is_due(&mut self.retained, keyspace, (retention / 4).min(RETENTION_INTERVAL_MAX), now, wake)
+            && let Some(coordinator) = self.context.coordinator_for(keyspace)
+        {
+            Box::pin(self.apply_retention(&coordinator, store, limits)).await;
         }
         if let Some(max_bytes) = feed.max_bytes
-            && is_due(&mut self.measured, placement.keyspace(), SIZE_INTERVAL, now)
+            && is_due(&mut self.measured, keyspace, SIZE_INTERVAL, now, wake)
+            && let Some(coordinator) = self.context.coordinator_for(keyspace)
         {
-            let sizes = self.measure(store, placement.all().collect()).await;
-            let share = share(sizes.values().map(|size| size.bytes).collect(), max_bytes);
-            for (partition, size) in sizes {
-                if (size.needs_counting || size.bytes > share) && coordinator.proposes_for(partition) {
-                    coordinator.note_retention_check(partition, ShardLimits { max_bytes: Some(share), ..limits });
-                }
-            }
+            Box::pin(self.apply_size_limit(&coordinator, store, limits, max_bytes)).await;
         }
     }
 
@@ -119,16 +145,18 @@ impl Worker for FeedLimits {
             catalog.tracked().filter_map(|(id, tracking)| Some((id, tracking.feed?))).collect();
         self.retained.retain(|id, _| feeds.contains_key(id));
         self.measured.retain(|id, _| feeds.contains_key(id));
-        if feeds.is_empty() {
-            self.group.keyspaces_changed(&catalog).await;
-            return Next::Continue;
+        let now = self.context.world.clock().now();
+        let mut wake = now + RETENTION_INTERVAL_MAX;
+        for (keyspace, feed) in feeds {
+            self.check(keyspace, feed, now, &mut wake).await;
         }
-        for (id, feed) in feeds {
-            if let Some(coordinator) = self.context.coordinator_for(id) {
-                Box::pin(self.check(&coordinator, feed)).await;
-            }
+        self.context.sleep(PAUSE).await;
+        tokio::select! {
+            biased;
+            _ = self.group.keyspaces_changed(&catalog) => {}
+            () = self.context.world.clock().sleep_until(wake) => {}
         }
-        Next::Sleep(PAUSE)
+        Next::Continue
     }
 }
 

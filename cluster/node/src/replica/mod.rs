@@ -71,7 +71,7 @@ pub(crate) use epochs::Epochs;
 use failures::Failures;
 pub(crate) use fitness::{HUNG_AFTER, disk_fault};
 pub(crate) use indexes::{
-    AGENDA, Due, IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace,
+    AGENDA, ActiveRanges, Due, IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace,
 };
 #[doc(hidden)]
 pub use invariants::{expect_durable_votes, watch_rows};
@@ -209,6 +209,7 @@ pub(crate) struct Parts {
     newest_write: Arc<AtomicU64>,
     model: Arc<dyn DataModel>,
     index_usage: Arc<IndexUsage>,
+    pub(crate) active_ranges: Arc<ActiveRanges>,
     /// The keyspaces whose rows are being deleted, or have been.
     pub(crate) dropped: DroppedIds,
     /// See `hold.rs`.
@@ -251,6 +252,7 @@ impl Replica {
             newest_write: Arc::default(),
             model: Arc::new(KeyValue),
             index_usage: Arc::default(),
+            active_ranges: Arc::default(),
             dropped: DroppedIds::default(),
             hold: Arc::default(),
             metrics,

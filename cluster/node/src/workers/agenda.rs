@@ -6,9 +6,9 @@
 //! | has an outbox | publishes it | has it proposed again, which reminds the proposer and repairs this replica |
 //! | has expired | deletes it, which the feed then gets | the same |
 //!
-//! A chosen row is on a majority, so some live replica has it.
+//! A chosen row is on a majority, so some live replica has it. A pass reads only the active ranges (`replica/indexes/active.rs`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,17 +21,21 @@ use crate::coordinator::Coordinator;
 use crate::flow::SLOW_MIN;
 use crate::interceptor::WorkerKind;
 use crate::internal_keys;
-use crate::metadata::TRANSACTIONS;
+use crate::metadata::{Keyspaces, TRANSACTIONS};
 use crate::outcome::Error;
 use crate::register::Upkeep;
 use crate::replica::Due;
 use crate::replication::Store;
 use crate::replication::transactions::finish_abandoned;
+use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::versioning::Stamp;
 use crate::worker::{Next, Worker};
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between passes over the agenda", 400, 20);
+
+/// How often all ranges are read. A range stays active if something in it is due before the next time.
+const SWEEP_SECONDS: Limit<u64> = Limit::new("seconds between sweeps of all agendas", 600, 2);
 
 /// Deleted entries slow a scan until they are compacted. The pause is at least this many times the time of the scans.
 const THROTTLE: u32 = 20;
@@ -61,6 +65,12 @@ pub(crate) struct Agenda {
     seen: BTreeMap<Row, (Stamp, u32)>,
     /// How often the wait before a takeover has doubled.
     backoff: u32,
+    /// The keyspaces that can have work, and the catalog that they are from.
+    keyspaces: BTreeSet<u32>,
+    catalog: Arc<Keyspaces>,
+    /// When the next sweep is due, and the replica sets of the last one.
+    sweep_micros: u64,
+    swept_epoch: u64,
 }
 
 /// What one pass has found.
@@ -75,39 +85,91 @@ struct Pass {
 
 impl Agenda {
     pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
-        Self { context, group, seen: BTreeMap::new(), backoff: 0 }
+        Self {
+            context,
+            group,
+            seen: BTreeMap::new(),
+            backoff: 0,
+            keyspaces: BTreeSet::new(),
+            catalog: Arc::default(),
+            sweep_micros: 0,
+            swept_epoch: 0,
+        }
     }
 
-    async fn scan(&self, coordinator: &Coordinator, pass: &mut Pass) {
-        let (placement, replica) = (coordinator.placement(), coordinator.replica());
-        let has_records = replica.model().is_internal();
-        // An entry that is due at once has the time 0.
-        let now_micros = coordinator.time_of_most().micros.max(1);
-        for partition in placement.held_by(coordinator.node()) {
-            let is_own = coordinator.proposes_for(partition);
-            let due = replica.due(partition, now_micros, ROWS_MAX).await.unwrap_or_default();
-            pass.has_more |= is_own && due.len() == ROWS_MAX && due.iter().any(|due| due.is_expiry);
-            for Due { key, stamp, bytes, is_expiry } in due {
-                let row = (placement.keyspace(), key);
-                let passes = self.seen.get(&row).filter(|seen| seen.0 == stamp).map_or(0, |seen| seen.1 + 1);
-                if is_own && is_expiry {
-                    pass.expired.push(row);
-                    continue;
-                }
-                if is_own && !has_records {
-                    coordinator.note_unpublished(&row.1);
-                }
-                if passes
-                    >= if has_records {
-                        RECORD_PASSES
-                    } else {
-                        (ROW_PASSES << self.backoff) + (bytes / BYTES_PER_PASS) as u32
-                    }
-                {
-                    pass.lingering.push((passes, row.clone()));
-                }
-                pass.seen.insert(row, (stamp, passes));
+    /// Makes the ranges of new keyspaces active, and all ranges if a sweep is due or replicas have moved.
+    fn activate(&mut self, base: &Coordinator, now_micros: u64) {
+        let mut added = BTreeSet::new();
+        let catalog = self.group.keyspaces();
+        if !Arc::ptr_eq(&catalog, &self.catalog) {
+            let feeds = catalog.tracked().filter_map(|(id, tracking)| tracking.feed.map(|_| id));
+            let keyspaces: BTreeSet<u32> = feeds.chain(catalog.get(TRANSACTIONS).map(|records| records.id)).collect();
+            added = &keyspaces - &self.keyspaces;
+            self.keyspaces = keyspaces;
+            self.catalog = catalog;
+        }
+        let placement = base.placement();
+        let next_micros = now_micros.saturating_add(SWEEP_SECONDS.get() * 1_000_000);
+        // The clock may also have gone back.
+        if !(now_micros + 1..=next_micros).contains(&self.sweep_micros)
+            || self.swept_epoch != placement.cluster_wide_epoch()
+        {
+            self.sweep_micros = next_micros;
+            self.swept_epoch = placement.cluster_wide_epoch();
+            added.clone_from(&self.keyspaces);
+        }
+        let ranges = added.into_iter().flat_map(|id| placement.all().map(move |partition| (id, partition)));
+        base.replica().active_ranges.add(ranges);
+    }
+
+    /// Reads the active ranges, and removes those that have become idle.
+    async fn scan_active(&self, base: &Coordinator, now_micros: u64) -> Pass {
+        let mut pass = Pass::default();
+        let active = &base.replica().active_ranges;
+        let ranges = active.begin_pass(self.context.world.clock().now());
+        for of_keyspace in ranges.chunk_by(|((one, _), _), ((next, _), _)| one == next) {
+            let ((keyspace, _), _) = of_keyspace[0];
+            if !self.keyspaces.contains(&keyspace) {
+                of_keyspace.iter().for_each(|(range, _)| active.remove(*range));
+                continue;
             }
+            let Some(coordinator) = self.context.coordinator_for(keyspace) else { continue };
+            for (range @ (_, partition), may_leave) in of_keyspace.iter().copied() {
+                let is_held = coordinator.placement().replicas(partition).contains(&coordinator.node());
+                if !is_held || (may_leave && coordinator.replica().is_idle_until(partition, self.sweep_micros).await) {
+                    active.remove(range);
+                } else {
+                    self.scan(&coordinator, partition, now_micros, &mut pass).await;
+                }
+            }
+        }
+        pass
+    }
+
+    async fn scan(&self, coordinator: &Coordinator, partition: PartitionId, now_micros: u64, pass: &mut Pass) {
+        let has_records = coordinator.replica().model().is_internal();
+        let is_own = coordinator.proposes_for(partition);
+        let due = coordinator.replica().due(partition, now_micros, ROWS_MAX).await.unwrap_or_default();
+        pass.has_more |= is_own && due.len() == ROWS_MAX && due.iter().any(|due| due.is_expiry);
+        for Due { key, stamp, bytes, is_expiry } in due {
+            let row = (coordinator.placement().keyspace(), key);
+            let passes = self.seen.get(&row).filter(|seen| seen.0 == stamp).map_or(0, |seen| seen.1 + 1);
+            if is_own && is_expiry {
+                pass.expired.push(row);
+                continue;
+            }
+            if is_own && !has_records {
+                coordinator.note_unpublished(&row.1);
+            }
+            let patience = if has_records {
+                RECORD_PASSES
+            } else {
+                (ROW_PASSES << self.backoff) + (bytes / BYTES_PER_PASS) as u32
+            };
+            if passes >= patience {
+                pass.lingering.push((passes, row.clone()));
+            }
+            pass.seen.insert(row, (stamp, passes));
         }
     }
 
@@ -127,20 +189,17 @@ impl Worker for Agenda {
     const KIND: WorkerKind = WorkerKind::Agenda;
 
     async fn step(&mut self) -> Next {
-        let catalog = self.group.keyspaces();
-        let feeds = catalog.tracked().filter_map(|(id, tracking)| tracking.feed.map(|_| id));
-        let keyspaces: Vec<u32> =
-            catalog.get(TRANSACTIONS).map(|records| records.id).into_iter().chain(feeds).collect();
-        if keyspaces.is_empty() {
-            self.group.keyspaces_changed(&catalog).await;
+        let context = self.context.clone();
+        let base = context.coordinator();
+        // An entry that is due at once has the time 0.
+        let now_micros = base.time_of_most().micros.max(1);
+        self.activate(&base, now_micros);
+        if self.keyspaces.is_empty() {
+            self.group.keyspaces_changed(&self.catalog).await;
             return Next::Continue;
         }
-        let context = self.context.clone();
-        let (began, mut pass) = (context.world.clock().now(), Pass::default());
-        for id in keyspaces {
-            let Some(coordinator) = context.coordinator_for(id) else { continue };
-            self.scan(&coordinator, &mut pass).await;
-        }
+        let began = context.world.clock().now();
+        let mut pass = self.scan_active(&base, now_micros).await;
         let scanning = context.world.clock().now().saturating_since(began);
         // The longest wait first. A row that was tried starts anew, so one that keeps failing holds up no other.
         pass.lingering.sort_by_key(|(passes, _)| std::cmp::Reverse(*passes));

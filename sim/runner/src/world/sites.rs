@@ -123,6 +123,7 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "rows in a page of a build",
     "rows in a step of a reverse read",
     "rows of a scan read again concurrently",
+    "seconds between sweeps of all agendas",
     "segments of a feed removed at once",
     "streaming lanes per source",
     "tables opened concurrently",

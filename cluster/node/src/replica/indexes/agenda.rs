@@ -52,6 +52,9 @@ impl Replica {
         if before == after {
             return batch;
         }
+        if after.is_some() {
+            self.active_ranges.note_write((self.placement.keyspace(), self.placement.partition_of(key)));
+        }
         after.into_iter().fold(before.into_iter().fold(batch, Batch::delete), |batch, entry| batch.put(entry, []))
     }
 
@@ -82,6 +85,14 @@ impl Replica {
             }
         }
         Ok(page)
+    }
+
+    /// Whether nothing in a partition is due before this time.
+    pub(crate) async fn is_idle_until(&self, partition: PartitionId, micros: u64) -> bool {
+        let start = prefix(self.placement.keyspace(), partition, AGENDA);
+        let range = (Bound::Included(start), Bound::Excluded(self.agenda_key(partition, micros, &[])));
+        let first = self.db.scan(range, ScanLimits { entries: 1, bytes: 1 }, &self.db.snapshot()).await;
+        first.is_ok_and(|first| first.entries.is_empty() && first.next.is_none())
     }
 
     /// Up to `limit` rows of a partition that are due at this time. It deletes the entries that their rows no longer have.

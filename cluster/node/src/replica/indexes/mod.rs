@@ -11,6 +11,7 @@
 //! Each replica has its own catalogue, because nodes learn of a new index at different times. Once the catalogue lists an index, every
 //! write maintains it; only then are older rows backfilled (`build.rs`).
 
+mod active;
 mod agenda;
 mod build;
 mod check;
@@ -32,6 +33,7 @@ use crate::documents::{IndexDefinition, ValueFormat};
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
 
+pub(crate) use active::ActiveRanges;
 pub(crate) use agenda::{AGENDA, Due};
 pub(crate) use build::Work;
 pub(crate) use usage::IndexUsage;

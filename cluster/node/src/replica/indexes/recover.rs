@@ -62,6 +62,7 @@ impl Replica {
                 derived.extend(keys.filter(|key| range.contains(key)));
             }
         }
+        self.active_ranges.note_write((keyspace, partition));
         Ok(derived)
     }
 
