@@ -140,6 +140,8 @@ features! {
     Inquiries = 5, "asking about a request";
     /// An epoch that concerns one keyspace leaves the ballots and votes of all others in force.
     ScopedEpochs = 5, "an epoch for one keyspace";
+    /// A replica's inventory also has the ranges with only promises, so repair can skip those that no replica lists.
+    EmptyRanges = 5, "skipping empty ranges in a repair";
 }
 
 impl Feature {

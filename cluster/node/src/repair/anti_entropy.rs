@@ -20,6 +20,7 @@ use stormglass_world::{Clock, Instant, World, probe};
 pub(crate) use self::status::Repairs;
 use super::Pass;
 use super::comparison::{Comparison, Stopped};
+use super::inventories::Inventories;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::interceptor::WorkerKind;
@@ -93,7 +94,7 @@ impl AntiEntropy {
     async fn pass_over_all(&self, begun: u64) {
         let mut heard = Heard::default();
         let partitions = self.repairs.begin(&self.held());
-        for (keyspace, partition) in partitions {
+        for (keyspace, partition) in self.pass_over_empty(partitions, &mut heard).await {
             for tried in 1..=EPOCHS_MAX {
                 let Some(coordinator) = self.context.coordinator_for(keyspace) else { break };
                 if let Err(failure) = self.context.check_not_diverged() {
@@ -127,6 +128,31 @@ impl AntiEntropy {
             }
             self.repairs.done();
         }
+    }
+
+    /// Records the partitions that this node leads, and that are empty on all replicas, as equal. Returns the others.
+    async fn pass_over_empty(&self, partitions: Vec<(u32, PartitionId)>, heard: &mut Heard) -> Vec<(u32, PartitionId)> {
+        if self.context.check_not_diverged().is_err() {
+            return partitions;
+        }
+        let ended_micros = self.context.coordinator().replica().guarded_time().micros;
+        let equal_micros = ended_micros.saturating_sub(IN_FLIGHT.as_micros() as u64);
+        let mut inventories = Inventories::new(&self.context);
+        let mut others = Vec::new();
+        for (keyspace, partition) in partitions {
+            if let Some(coordinator) = self.context.coordinator_for(keyspace)
+                && self.leads(&coordinator, partition, heard).await
+                && inventories.is_empty(&coordinator, partition).await
+                && !self.repairs.is_hasty((keyspace, partition))
+            {
+                probe("repair: a partition is empty on all replicas");
+                self.repairs.note(keyspace, partition, Pass { ended_micros, equal_micros, ..Pass::default() });
+                self.repairs.done();
+            } else {
+                others.push((keyspace, partition));
+            }
+        }
+        others
     }
 
     /// The record of a repair that could not run.

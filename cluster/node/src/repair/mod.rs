@@ -18,6 +18,7 @@
 
 mod anti_entropy;
 mod comparison;
+mod inventories;
 mod pass;
 
 pub(crate) use anti_entropy::{AntiEntropy, Repairs};

@@ -1,15 +1,16 @@
-//! Lists the ranges, each one partition of one keyspace, in which this disk has rows or a GC watermark.
+//! Lists the ranges, each one partition of one keyspace, in which this disk has rows, promises or a GC watermark.
 //!
-//! A receiver skips all other ranges, so empty keyspaces cost it no requests. An older node refuses the
+//! Streaming and repair skip all other ranges, so empty keyspaces cost them no requests. An older node refuses the
 //! request, and is then asked for every range.
 
 use std::ops::Bound;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::ScanLimits;
 use engine::world::{Clock, Limit, World, probe};
+use engine::{ScanLimits, Snapshot};
 
+use super::promises::BESIDE;
 use super::{Refusal, Replica, ReplicaPage, engine_key, keys_of};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 
@@ -32,17 +33,16 @@ impl Replica {
         self.check_source()?;
         let deadline = self.world.clock().now() + PAGE_TIME;
         let snapshot = self.db.snapshot();
-        let end = engine_key(KEYSPACES_END, PartitionId(0), &[]);
-        let mut from = from.clamp(engine_key(DATA_KEYSPACE, PartitionId(0), &[]), end.clone());
+        let mut from = range_of(&from).unwrap_or((0, PartitionId(0))).max((DATA_KEYSPACE, PartitionId(0)));
         let mut page = ReplicaPage { rows: Vec::new(), complete_until: None, undecided: Vec::new() };
+        let mut with_promises = self.first_range(BESIDE, from, &snapshot).await?;
         loop {
-            let keys = (Bound::Included(from.clone()), Bound::Excluded(end.clone()));
-            let first = self.db.scan(keys, ScanLimits { entries: 1, bytes: 1 }, &snapshot).await;
-            let first = first.map_err(|error| Refusal::of_read(&error))?;
-            let with_rows =
-                first.entries.first().map(|(key, _)| key).or(first.next.as_ref()).and_then(|key| range_of(key));
-            let with_floor = range_of(&from).and_then(|from| self.watermarks.first_from(from));
-            let Some((keyspace, partition)) = with_rows.into_iter().chain(with_floor).min() else { return Ok(page) };
+            if with_promises.is_some_and(|range| range < from) {
+                with_promises = self.first_range(BESIDE, from, &snapshot).await?;
+            }
+            let with_rows = self.first_range(0, from, &snapshot).await?;
+            let listed = [with_rows, with_promises, self.watermarks.first_from(from)];
+            let Some((keyspace, partition)) = listed.into_iter().flatten().min() else { return Ok(page) };
             let (Bound::Included(prefix), Bound::Excluded(next)) = keys_of(keyspace, partition, &[], &[]) else {
                 unreachable!("a partition is a half-open range")
             };
@@ -51,7 +51,25 @@ impl Replica {
                 probe("streaming: an inventory page ends at its limit");
                 return Ok(ReplicaPage { complete_until: Some(next), ..page });
             }
-            from = next;
+            from = range_of(&next).expect("a range ends where the next begins");
         }
+    }
+
+    /// The first range from `from` on that has a key, among the keys whose keyspace ids have the bit `flag`.
+    async fn first_range(
+        &self,
+        flag: u32,
+        (keyspace, partition): (u32, PartitionId),
+        snapshot: &Snapshot,
+    ) -> Result<Option<(u32, PartitionId)>, Refusal> {
+        if keyspace >= KEYSPACES_END {
+            return Ok(None);
+        }
+        let start = Bound::Included(engine_key(keyspace | flag, partition, &[]));
+        let end = Bound::Excluded(engine_key(KEYSPACES_END | flag, PartitionId(0), &[]));
+        let first = self.db.scan((start, end), ScanLimits { entries: 1, bytes: 1 }, snapshot).await;
+        let first = first.map_err(|error| Refusal::of_read(&error))?;
+        let key = first.entries.first().map(|(key, _)| key).or(first.next.as_ref());
+        Ok(key.and_then(|key| range_of(key)).map(|(keyspace, partition)| (keyspace & !flag, partition)))
     }
 }

@@ -24,7 +24,7 @@ use crate::versioning::Stamp;
 use crate::world::NodeId;
 
 /// The keyspace bit that marks promises. Real keyspace numbers are allocated from zero upwards.
-const BESIDE: u32 = 1 << 31;
+pub(super) const BESIDE: u32 = 1 << 31;
 
 const BALLOT_BYTES: usize = 18;
 
