@@ -116,7 +116,7 @@ features! {
     ExtendedTables = 5, "keeping a disabled stream";
     /// Replica requests and replies leave out the large values that their receiver has.
     ValueDigests = 5, "sending digests in place of values";
-    /// A large append to a feed is stored as a segment at once, and never passes through the head.
+    /// An append to a feed is stored as a segment at once, and never passes through the head.
     DirectSegments = 5, "appending a whole segment to a feed";
     /// An item that cancels its transaction holds its key too, so that the cancellation shows one moment.
     HeldFailures = 5, "holding the key of a failed item";

@@ -5,6 +5,7 @@
 
 mod access;
 mod epochs;
+mod feed_ends;
 mod handler;
 mod keyspaces;
 mod peers;
@@ -19,6 +20,7 @@ use stormglass_group::Group;
 use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Tasks, World};
 
 pub(crate) use self::epochs::{FollowUp, FollowUpRunner, Operation, Outcome};
+pub(crate) use self::feed_ends::{End, FeedEnds};
 pub(crate) use self::handler::{Call, Handler};
 use self::keyspaces::Coordinators;
 pub(crate) use self::keyspaces::{Access, ModelFactory, Route, Target};
@@ -52,6 +54,7 @@ pub(crate) struct NodeContext {
     /// The requests that this node has sent to the services of others.
     pub(crate) forwarded: Exchanges<EncodedReply>,
     pub(crate) transactions: Arc<Transactions>,
+    pub(crate) feed_ends: FeedEnds,
     /// For the tasks that a request leaves behind.
     this: Weak<Self>,
     pub(crate) interceptor: OnceLock<Box<dyn Interceptor>>,
@@ -73,6 +76,7 @@ impl NodeContext {
         Arc::new_cyclic(|this| Self {
             world: coordinator.world().clone(),
             transactions: Arc::new(Transactions::new(config.node, origin)),
+            feed_ends: FeedEnds::default(),
             this: this.clone(),
             interceptor: OnceLock::new(),
             follow_ups: OnceLock::new(),

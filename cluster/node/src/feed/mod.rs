@@ -8,7 +8,7 @@
 //!
 //! Any node may publish. An outbox that is read after the trim holds nothing that this head has, and the append fails on any other head.
 //!
-//! A large append bypasses the head, so that its values are written once and no poll reads them:
+//! From cluster version 5 on an append bypasses the head, so that its values are written once and no poll reads them:
 //!
 //! ```text
 //!   reserve the next segment in the head ─▶ create it, or take the one that another publisher has created ─▶ move the head past it
@@ -17,7 +17,7 @@
 //! A change's sequence number is its segment times 10,000, plus its place there. The numbers of a shard rise, with gaps.
 //!
 //! This file does no I/O, and `explore.rs` checks its rules. `publisher.rs` runs `publish.rs` and `retention.rs`, the latter when
-//! `limits.rs` asks for it. `read.rs` and `barrier.rs` serve readers.
+//! `limits.rs` asks for it. `read.rs`, `run.rs` and `barrier.rs` serve readers.
 
 mod barrier;
 #[cfg(test)]
@@ -29,6 +29,7 @@ mod publish;
 mod publisher;
 mod read;
 mod retention;
+mod run;
 mod store;
 
 use std::collections::BTreeMap;
@@ -89,11 +90,6 @@ pub(crate) struct Head {
 /// The keys of some changes, each with its last version there.
 fn last_versions(changes: &[StoredChange]) -> BTreeMap<Bytes, Stamp> {
     changes.iter().map(|change| (change.key.clone(), change.version())).collect()
-}
-
-/// Whether a head would be full with these changes.
-fn is_large(segment: &Segment) -> bool {
-    segment.encoded_len() >= HEAD_BYTES.get()
 }
 
 fn bytes_of(segment: &Segment) -> u64 {
@@ -158,11 +154,11 @@ impl Head {
         self.number + u64::from(self.is_full)
     }
 
-    /// The head after the reserved segment, which must have been stored. A large one is probably followed by another.
+    /// The head after the reserved segment, which must have been stored. The next one is reserved too.
     fn append_segment(&self, segment: &Segment) -> Self {
         Self {
             number: self.reserved() + 1,
-            is_reserved: is_large(segment),
+            is_reserved: true,
             follows_segment: true,
             ..self.without_segment(bytes_of(&self.open) + bytes_of(segment))
         }
@@ -176,7 +172,7 @@ impl Head {
         next.open.changes.extend(changes);
         next.open.appended_micros = now_micros;
         assert!((next.open.changes.len() as u64) < SPAN, "a segment has more changes than sequence numbers");
-        next.is_full = is_large(&next.open);
+        next.is_full = next.open.encoded_len() >= HEAD_BYTES.get();
         next
     }
 

@@ -12,7 +12,7 @@ use stormglass_world::{linger, probe};
 
 use super::retention::expire;
 use super::store::{ShardWriter, segment};
-use super::{APPEND_MAX, Segment, is_large, last_versions};
+use super::{APPEND_MAX, Segment, last_versions};
 use crate::Feature;
 use crate::api::{RegisterCommand, RegisterReply};
 use crate::context::NodeContext;
@@ -150,7 +150,7 @@ impl Publisher<'_> {
     /// Returns whether the shard now ends with these changes.
     async fn append(&mut self, new: &Segment) -> Result<bool, Error> {
         let shard = &mut self.shard;
-        let is_direct = is_large(new) && shard.feed.target.coordinator.placement().supports(Feature::DirectSegments);
+        let is_direct = shard.feed.target.coordinator.placement().supports(Feature::DirectSegments);
         if is_direct && !shard.head.is_reserved && !shard.replace(shard.head.reserve()).await? {
             return Ok(false);
         }

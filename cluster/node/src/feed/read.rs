@@ -1,13 +1,14 @@
-//! Reads one page of a feed: from each shard, the rest of the segment in which the cursor stands.
+//! Reads one page of a feed: from each shard, a run of the changes after the cursor.
 //!
 //! A shard that cannot be read holds up no other. Its failure is returned once they have nothing more.
 
 use engine::world::{Instant, probe};
 use prost::Message;
 
+use super::Cursor;
 use super::barrier::Barrier;
-use super::store::{head, segment};
-use super::{Cursor, Location, position};
+use super::run::RunReader;
+use super::store::head;
 use crate::Feature;
 use crate::api::{FeedPage, ReadFeed, Sequenced};
 use crate::context::{NodeContext, Target};
@@ -17,18 +18,9 @@ use crate::replica::PAGE_BYTES;
 use crate::replication::Store;
 use crate::ring::PartitionId;
 use crate::rpc::together;
-use crate::versioning::StoredChange;
 
 /// The shards that are read at a time.
 const AT_ONCE: usize = 16;
-
-/// Consecutive changes of a shard.
-struct Run {
-    first: u64,
-    changes: Vec<StoredChange>,
-    /// The position after them, if the shard has a later segment.
-    following: Option<u64>,
-}
 
 fn expired(why: &str) -> Error {
     probe("feed: a cursor has expired");
@@ -107,14 +99,15 @@ pub(crate) async fn read(
     }
     let shards = in_turn(shards, &after);
     let page = FeedPage { changes: Vec::new(), next: after, is_at_end: true, is_built: settings.is_built };
-    let page = fill(&feed, page, &shards, limit).await?;
+    let reader = RunReader { context, feed, may_lag: request.skips_barrier, limit };
+    let page = fill(&reader, page, &shards).await?;
     let has_barrier = context.coordinator().placement().supports(Feature::FeedBarrier) && !request.skips_barrier;
     if !page.is_at_end || !has_barrier {
         return Ok(page);
     }
     let rows = Store::numbered(context, placement.keyspace(), Some(deadline)).await?.ok_or_else(gone)?;
-    match Box::pin(Barrier { context, rows, feed: feed.id(), shard, deadline }.pass()).await {
-        Ok(true) => fill(&feed, page, &shards, limit).await,
+    match Box::pin(Barrier { context, rows, feed: reader.feed.id(), shard, deadline }.pass()).await {
+        Ok(true) => fill(&reader, page, &shards).await,
         Err(error) if page.changes.is_empty() => Err(error),
         _ => Ok(FeedPage { is_at_end: false, ..page }),
     }
@@ -152,45 +145,33 @@ async fn ends(feed: &Store<'_>, shards: &[u16], is_oldest: bool) -> Result<Vec<u
     Ok(positions)
 }
 
-async fn fill(feed: &Store<'_>, mut page: FeedPage, shards: &[u16], limit: usize) -> Result<FeedPage, Error> {
+async fn fill(reader: &RunReader<'_>, mut page: FeedPage, shards: &[u16]) -> Result<FeedPage, Error> {
     let mut bytes: usize = page.changes.iter().map(|earlier| earlier.change.encoded_len()).sum();
     let mut failure = None;
     for shards in shards.chunks(AT_ONCE) {
-        let runs = read_each(shards, |shard| read_run(feed, shard, page.next.positions[usize::from(shard)])).await;
+        let runs = read_each(shards, |shard| reader.read(shard, page.next.positions[usize::from(shard)])).await;
         for (shard, run) in shards.iter().zip(runs) {
-            let Run { first, changes, following } = match run {
-                Ok(run) => run,
+            let run = match run {
+                Ok(run) => run.ok_or_else(|| expired("the feed no longer has the changes after the cursor"))?,
                 Err(error) if error.code.is_caller_error() => return Err(error),
                 Err(error) => {
-                    (failure, page.is_at_end) = (failure.or(Some(error)), false);
+                    failure = failure.or(Some(error));
+                    page.is_at_end = false;
                     continue;
                 }
             };
             let next = &mut page.next.positions[usize::from(*shard)];
-            for (sequence, change) in (first..).zip(changes) {
+            for (sequence, change) in run.changes {
                 bytes += change.encoded_len();
-                if page.changes.len() == limit || (bytes > PAGE_BYTES && !page.changes.is_empty()) {
+                if page.changes.len() == reader.limit || (bytes > PAGE_BYTES && !page.changes.is_empty()) {
                     return Ok(FeedPage { is_at_end: false, ..page });
                 }
                 page.changes.push(Sequenced { shard: (*shard).into(), sequence, change });
                 *next = sequence + 1;
             }
-            *next = following.unwrap_or(*next);
-            page.is_at_end &= following.is_none();
+            *next = run.next;
+            page.is_at_end &= run.is_at_end;
         }
     }
     failure.filter(|_| page.changes.is_empty()).map_or(Ok(page), Err)
-}
-
-async fn read_run(feed: &Store<'_>, shard: u16, from: u64) -> Result<Run, Error> {
-    let too_old = || expired("the feed no longer has the changes after the cursor");
-    let (head, _) = head(feed, shard).await?;
-    let Location::Segment(number, place) = head.locate(from) else { return Err(too_old()) };
-    let following = (number < head.number).then(|| position(number + 1, 0));
-    let mut changes = match following {
-        Some(_) => segment(feed, shard, number).await?.ok_or_else(too_old)?.changes,
-        None => head.open.changes,
-    };
-    changes.drain(..place.min(changes.len()));
-    Ok(Run { first: position(number, place), changes, following })
 }

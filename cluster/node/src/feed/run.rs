@@ -1,0 +1,98 @@
+//! Reads a run of consecutive changes from one shard.
+//!
+//! A segment may be a single small change, so a run goes on into later segments until it has some kilobytes.
+
+use prost::Message;
+use stormglass_world::{Clock, World, probe};
+
+use super::store::{head, segment};
+use super::{HEAD_BYTES, Head, Location, position};
+use crate::context::{End, NodeContext};
+use crate::internal_keys;
+use crate::outcome::Error;
+use crate::replication::Store;
+use crate::rpc::together;
+use crate::versioning::StoredChange;
+
+/// The segments that are read at a time. A run begins with one, and doubles that.
+const AT_ONCE_MAX: u64 = 8;
+
+pub(super) struct Run {
+    /// Each with its sequence number.
+    pub(super) changes: Vec<(u64, StoredChange)>,
+    /// The position after them.
+    pub(super) next: u64,
+    pub(super) is_at_end: bool,
+}
+
+pub(super) struct RunReader<'a> {
+    pub(super) context: &'a NodeContext,
+    pub(super) feed: Store<'a>,
+    /// Whether a shard may end where this node has seen it end a moment ago.
+    pub(super) may_lag: bool,
+    /// A run reads no further segment once it has this many changes.
+    pub(super) limit: usize,
+}
+
+impl Run {
+    fn extend(&mut self, segment: u64, changes: Vec<StoredChange>) {
+        let from = self.next;
+        self.changes.extend((position(segment, 0)..).zip(changes).filter(|(sequence, _)| *sequence >= from));
+    }
+
+    fn bytes(&self) -> usize {
+        self.changes.iter().map(|(_, change)| change.encoded_len()).sum()
+    }
+}
+
+impl RunReader<'_> {
+    /// `None` if the shard no longer has the change at `from`.
+    pub(super) async fn read(&self, shard: u16, from: u64) -> Result<Option<Run>, Error> {
+        let began = self.context.world.clock().now();
+        if self.may_lag
+            && let Some(end) = self.context.feed_ends.recent((self.feed.id(), shard), began)
+            && (from == end.position || (from == 0 && end.version.is_none()))
+            && self.has_own_head(shard, end).await
+        {
+            probe("feed: a reader relies on another's read of a head");
+            return Ok(Some(Run { changes: Vec::new(), next: from, is_at_end: true }));
+        }
+        let (head, version) = head(&self.feed, shard).await?;
+        self.context.feed_ends.note((self.feed.id(), shard), End { position: head.end(), version }, began);
+        self.read_from(shard, head, from).await
+    }
+
+    async fn has_own_head(&self, shard: u16, end: End) -> bool {
+        let own = self.feed.target.coordinator.replica().get(&internal_keys::head(shard)).await;
+        own.is_ok_and(|row| row.map(|row| row.version()) == end.version)
+    }
+
+    async fn read_from(&self, shard: u16, head: Head, from: u64) -> Result<Option<Run>, Error> {
+        let Location::Segment(first, place) = head.locate(from) else { return Ok(None) };
+        let mut run = Run { changes: Vec::new(), next: position(first, place), is_at_end: false };
+        let mut number = first;
+        while number < head.number {
+            if run.changes.len() >= self.limit || run.bytes() >= HEAD_BYTES.get() {
+                return Ok(Some(run));
+            }
+            let numbers = number..head.number.min(number + (number - first).clamp(1, AT_ONCE_MAX));
+            for read in together(numbers.map(|number| Box::pin(segment(&self.feed, shard, number))).collect()).await {
+                match read {
+                    Ok(Some(stored)) => run.extend(number, stored.changes),
+                    // The next run meets the same failure, if it lasts.
+                    _ if number > first => return Ok(Some(run)),
+                    failed => return failed.map(|_| None),
+                }
+                number += 1;
+                run.next = position(number, 0);
+            }
+        }
+        let end = head.end();
+        run.extend(number, head.open.changes);
+        Ok(Some(Run {
+            next: if run.changes.is_empty() && number == first { from } else { end },
+            is_at_end: true,
+            ..run
+        }))
+    }
+}
