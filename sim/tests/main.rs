@@ -11,6 +11,7 @@ mod buggify;
 mod campaigns;
 mod check_command;
 mod commands;
+mod costs;
 mod determinism;
 mod dynamodb;
 mod dynamodb_control;

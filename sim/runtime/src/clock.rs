@@ -135,12 +135,14 @@ impl SimulatedClock {
 
 impl Clock for SimulatedClock {
     fn now(&self) -> Instant {
-        let state = self.identity.shared.lock();
+        let mut state = self.identity.shared.lock();
+        state.count_clock_read(self.identity.seat);
         state.seat(self.identity.seat).clock.now(state.now_micros())
     }
 
     fn wall(&self) -> WallTime {
-        let state = self.identity.shared.lock();
+        let mut state = self.identity.shared.lock();
+        state.count_clock_read(self.identity.seat);
         state.seat(self.identity.seat).clock.wall(state.now_micros())
     }
 

@@ -317,6 +317,12 @@ impl Simulator {
         super::heap::begin(&self.shared);
     }
 
+    /// Like [`Self::count_heap`], and also counts each process's allocations for its meters.
+    pub fn count_allocations(&self) {
+        self.count_heap();
+        super::heap::count_small();
+    }
+
     /// Whether the seed picks `name` as it picks buggify sites: in one run of four.
     #[doc(hidden)]
     pub fn draws_as_site(&self, name: &'static str) -> bool {

@@ -19,6 +19,8 @@ const COUNTED_BYTES_MIN: usize = 128;
 thread_local! {
     /// It has no destructor, so the allocator can always read it.
     static IS_COUNTING: Cell<bool> = const { Cell::new(false) };
+    /// Whether small allocations are counted too, by number. It slows a run.
+    static COUNTS_SMALL: Cell<bool> = const { Cell::new(false) };
     static HEAP: RefCell<Option<Heap>> = const { RefCell::new(None) };
 }
 
@@ -26,6 +28,7 @@ thread_local! {
 struct Usage {
     live: u64,
     peak: u64,
+    allocations: u64,
 }
 
 struct Heap {
@@ -87,10 +90,14 @@ fn with_heap<T>(work: impl FnOnce(&mut Heap) -> Option<T>) -> Option<T> {
 
 #[inline(never)]
 fn allocated(pointer: *mut u8, size: usize) -> *mut u8 {
-    if size >= COUNTED_BYTES_MIN && IS_COUNTING.get() {
+    if IS_COUNTING.get() && (size >= COUNTED_BYTES_MIN || COUNTS_SMALL.get()) {
         with_heap(|heap| {
             let process = current::running().filter(|_| !heap.shared.is_locked() && !pointer.is_null())?;
             let usage = heap.usage.entry(process).or_default();
+            usage.allocations += 1;
+            if size < COUNTED_BYTES_MIN {
+                return None;
+            }
             usage.live += size as u64;
             usage.peak = usage.peak.max(usage.live);
             heap.owners.insert(pointer.addr(), process)
@@ -115,7 +122,12 @@ pub(super) fn begin(shared: &Arc<Shared>) {
     IS_COUNTING.set(true);
 }
 
+pub(super) fn count_small() {
+    COUNTS_SMALL.set(true);
+}
+
 pub(super) fn end() {
+    COUNTS_SMALL.set(false);
     IS_COUNTING.set(false);
     drop(HEAP.take());
 }
@@ -127,6 +139,12 @@ pub(super) fn is_counting() -> bool {
 /// The most that a process has held since the last call.
 pub(super) fn take_peak(process: ProcessIndex) -> u64 {
     with_heap(|heap| heap.usage.get_mut(&process).map(|usage| std::mem::replace(&mut usage.peak, usage.live)))
+        .unwrap_or(0)
+}
+
+/// How many allocations a process has made; 0 unless all are counted.
+pub(super) fn allocations(process: ProcessIndex) -> u64 {
+    with_heap(|heap| heap.usage.get(&process).filter(|_| COUNTS_SMALL.get()).map(|usage| usage.allocations))
         .unwrap_or(0)
 }
 

@@ -77,6 +77,10 @@ pub struct Meters {
     pub frames_dropped: u64,
     /// The most live heap bytes since the last reading; 0 unless the run counts them.
     pub heap_bytes: u64,
+    /// The allocations of its running process; 0 unless the run counts them.
+    pub allocations: u64,
+    /// Reads of either clock.
+    pub clock_reads: u64,
 }
 
 impl Meters {
@@ -216,6 +220,12 @@ impl Machine {
 impl State {
     pub(super) fn machine(&mut self, seat: SeatIndex) -> Option<&mut Machine> {
         self.seat_mut(seat).machine.as_deref_mut()
+    }
+
+    pub(super) fn count_clock_read(&mut self, seat: SeatIndex) {
+        if let Some(machine) = self.machine(seat) {
+            machine.meters.clock_reads += 1;
+        }
     }
 
     /// Sends a frame through the queues of its machine, if that has any.

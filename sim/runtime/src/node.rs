@@ -276,7 +276,9 @@ impl SimulatedNode {
         let seat = state.seat(self.seat);
         let queued = seat.process.map_or(0, |process| self.shared.tasks.queued(process) as u64);
         let heap_bytes = seat.process.map_or(0, heap::take_peak);
-        seat.machine.as_ref().map(|machine| machine.read(state.now_micros(), queued, heap_bytes)).unwrap_or_default()
+        let Some(machine) = &seat.machine else { return Meters::default() };
+        let allocations = seat.process.map_or(0, heap::allocations);
+        Meters { allocations, ..machine.read(state.now_micros(), queued, heap_bytes) }
     }
 
     /// Its clocks.

@@ -1,0 +1,13 @@
+//! What requests cost, counted by the simulator's meters and summed over the nodes.
+//!
+//! ```text
+//!   cluster      a cluster without faults or variation, and the cost of some work on it
+//!   operations   the client's requests
+//!   table        each request alone and among 64 clients, compared with `table.txt`
+//!   growth       one thing is multiplied by ten, and no cost grows without a stated reason
+//! ```
+
+mod cluster;
+mod growth;
+mod operations;
+mod table;
