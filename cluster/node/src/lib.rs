@@ -12,7 +12,7 @@
 //!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
 //!                  coordinator (quorums), replica (local rows), data_model and worker (the traits of kinds and jobs)
 //!   algorithms     transfer (streaming plans), swim, witness (rollback detection), flow (overload)
-//!   foundations    telemetry, config, documents (schemas)
+//!   foundations    telemetry, config, documents (schemas), key_locks
 //! ```
 //!
 //! The path of one write: `client` → `node` (drops duplicates) → `service` admits and validates it → `coordinator` timestamps it and sends
@@ -40,6 +40,8 @@ mod healing;
 mod hints;
 #[doc(hidden)]
 pub mod interceptor;
+#[doc(hidden)]
+pub mod key_locks;
 mod kinds;
 pub mod metadata;
 pub mod node;

@@ -15,6 +15,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use bytes::Bytes;
 use engine::Db;
 use stormglass_group::Group;
 use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Tasks, World};
@@ -30,6 +31,7 @@ use crate::config::NodeConfig;
 use crate::coordinator::Coordinator;
 use crate::flow::Flow;
 use crate::interceptor::Interceptor;
+use crate::key_locks::KeyLocks;
 use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::message::{EncodedReply, SenderState};
 use crate::metadata::Keyspaces;
@@ -54,6 +56,8 @@ pub(crate) struct NodeContext {
     /// The requests that this node has sent to the services of others.
     pub(crate) forwarded: Exchanges<EncodedReply>,
     pub(crate) transactions: Arc<Transactions>,
+    /// For transactions of one item, by keyspace id and key.
+    pub(crate) item_locks: KeyLocks<(u32, Bytes)>,
     pub(crate) feed_ends: FeedEnds,
     /// For the tasks that a request leaves behind.
     this: Weak<Self>,
@@ -76,6 +80,7 @@ impl NodeContext {
         Arc::new_cyclic(|this| Self {
             world: coordinator.world().clone(),
             transactions: Arc::new(Transactions::new(config.node, origin)),
+            item_locks: KeyLocks::default(),
             feed_ends: FeedEnds::default(),
             this: this.clone(),
             interceptor: OnceLock::new(),

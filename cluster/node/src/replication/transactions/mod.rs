@@ -18,6 +18,7 @@ pub(super) mod intents;
 pub(crate) mod record;
 mod snapshot;
 
+use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World, probe};
 
 pub(crate) use self::cleanup::{finish_abandoned, resolve_committed};
@@ -26,6 +27,7 @@ use super::Store;
 use super::linearizable::unexpected;
 use crate::api::{RegisterCommand, RegisterReply, TransactReply};
 use crate::context::{NodeContext, Target};
+use crate::key_locks::Turn;
 use crate::metadata::TRANSACTIONS;
 use crate::metadata::command::{Command, Request};
 use crate::outcome::Error;
@@ -57,6 +59,7 @@ pub(crate) async fn run(context: &NodeContext, plan: &Plan) -> Result<TransactRe
     {
         return Ok(reply);
     }
+    let _turn = take_turn(context, plan).await;
     // It keeps its age across attempts, so in the end it is the oldest, and no other aborts it.
     let since = records.target.coordinator.hybrid_time();
     let reply = loop {
@@ -70,6 +73,20 @@ pub(crate) async fn run(context: &NodeContext, plan: &Plan) -> Result<TransactRe
             idempotency.keep(&records, reply, plan.never_waits).await.map_err(not_applied)
         }
         _ => Ok(reply),
+    }
+}
+
+/// Queues the transactions of one item behind each other. All would otherwise wake at each decision, and abort each other's attempts.
+/// After a quarter of its time one competes without its turn, because the holder may be stuck.
+async fn take_turn<'c>(context: &'c NodeContext, plan: &Plan) -> Option<Turn<'c, (u32, Bytes)>> {
+    match &plan.items[..] {
+        [(target, command)] if !plan.never_waits => {
+            let key = (target.coordinator.placement().keyspace(), command.key.clone());
+            let timeout =
+                async { context.sleep(plan.deadline.saturating_since(context.world.clock().now()) / 4).await };
+            context.item_locks.take(vec![key], timeout).await
+        }
+        _ => None,
     }
 }
 
