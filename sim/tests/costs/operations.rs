@@ -29,6 +29,7 @@ pub(super) enum Operation {
     Patch,
     Query,
     IdempotentIncrement,
+    IdempotentIncrementOneKey,
     Transaction,
     FeedPut,
     FeedPage,
@@ -36,7 +37,7 @@ pub(super) enum Operation {
 }
 
 /// With their names in the table. The last removes what the others read.
-pub(super) const ALL: [(&str, Operation); 19] = [
+pub(super) const ALL: [(&str, Operation); 20] = [
     ("get", Operation::Get),
     ("get at one", Operation::GetOne),
     ("get 20 keys", Operation::GetBatch),
@@ -52,6 +53,7 @@ pub(super) const ALL: [(&str, Operation); 19] = [
     ("patch, indexed", Operation::Patch),
     ("query one document", Operation::Query),
     ("idempotent increment", Operation::IdempotentIncrement),
+    ("the same, all one key", Operation::IdempotentIncrementOneKey),
     ("transaction, two keys", Operation::Transaction),
     ("put with a feed", Operation::FeedPut),
     ("feed's first page", Operation::FeedPage),
@@ -118,8 +120,9 @@ impl Operation {
             Self::IncrementOneKey => _ = registers.increment("counter", 1).await.unwrap(),
             Self::Patch => _ = documents.patch(own, Patch::Merge(r#"{"seen":true}"#.into())).await.unwrap(),
             Self::Query => assert_eq!(documents.query("by-n").equals(number).page().await.unwrap().rows.len(), 1),
-            Self::IdempotentIncrement => {
-                documents.increment_field(own, "count", 1).idempotency_key(request.to_string()).await.unwrap();
+            Self::IdempotentIncrement | Self::IdempotentIncrementOneKey => {
+                let key = if self == Self::IdempotentIncrement { own } else { key(0) };
+                documents.increment_field(key, "count", 1).idempotency_key(request.to_string()).await.unwrap();
             }
             Self::Transaction => {
                 let put = |side| Item::put("registers", format!("{side}-{number}"), VALUE.to_vec());
