@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use cluster::config::NodeConfig;
 use cluster::documents::IndexDefinition;
-use cluster::metadata::{CLUSTER_VERSION, Command, Conflict, Keyspace, Kind, Request};
+use cluster::metadata::command::{Command, Request};
+use cluster::metadata::{CLUSTER_VERSION, Conflict, Keyspace, Kind};
 use cluster::node::Node;
 use stormglass_client::Client;
 use stormglass_runtime::{
@@ -66,7 +67,7 @@ impl Cluster {
     }
 
     async fn change(&mut self, command: Command) {
-        self.operator.metadata(&Request::Change(command), TIMEOUT).await.unwrap();
+        self.operator.administer(Request::Change(command), TIMEOUT).await.unwrap();
     }
 
     pub(super) async fn create(&mut self, name: &str, conflict: Conflict) {

@@ -133,7 +133,7 @@ fn empty_keyspaces_cost_a_repair_no_messages() {
         cluster.repair().await;
         cluster.used_since(before)
     }
-    assert_level(cost, &[(&["sent"], "the operator gets the result of each partition")]);
+    assert_level(cost, &[]);
 }
 
 #[test]

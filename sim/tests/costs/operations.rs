@@ -96,7 +96,9 @@ impl Operation {
             Self::GetOne => assert!(client.get(own).level(Level::ONE).await.unwrap().is_some()),
             Self::GetBatch => {
                 let keys = (number..).take(PAGE_ROWS).map(|number| key(number % KEYS));
-                assert!(client.get_batch(keys).await.unwrap().iter().all(Result::is_ok));
+                for entry in client.get_batch(keys).await.unwrap() {
+                    assert!(entry.unwrap().value().is_some());
+                }
             }
             Self::Put => _ = client.put(own, VALUE).await.unwrap(),
             Self::PutOneKey => _ = client.put(key(0), VALUE).await.unwrap(),
