@@ -89,12 +89,19 @@ impl Batches {
     ) -> Result<(Slot, Instant), Error> {
         let context = &self.shared.context;
         let deadline = context.world.clock().now() + call.timeout;
-        let slot = context.flow.budgets.batches.take_with(bytes).ok_or_else(|| {
-            Metrics::add(&context.metrics.client_overloaded, 1);
-            Error::not_applied(ErrorCode::Overloaded, "too many batches are in progress; try again later")
-        })?;
+        // A batch of gets reserves a whole reply, so a few of them use up the budget of an idle node.
+        let slot = tokio::select! {
+            biased;
+            slot = context.flow.budgets.batches.wait_for(bytes) => slot,
+            () = context.sleep(call.timeout / 3) => {
+                Metrics::add(&context.metrics.client_overloaded, 1);
+                let reason = "too many batches are in progress; try again later";
+                return Err(Error::not_applied(ErrorCode::Overloaded, reason));
+            }
+        };
         let caller = (call.client.0, call.request);
-        context.resolve(Route { caller, keyspace, level, timeout: call.timeout, access }).await?;
+        let timeout = deadline.saturating_since(context.world.clock().now());
+        context.resolve(Route { caller, keyspace, level, timeout, access }).await?;
         Ok((slot, deadline))
     }
 
