@@ -21,13 +21,14 @@
 //! memory_limit: 2GiB            # the whole process                                        (default: the cgroup's limit)
 //! memory_bytes: 256MiB          # memtables, cached blocks, filters and indexes together   (default 256MiB)
 //! memtable_bytes: 64MiB         # memtable flush threshold                                 (default 64MiB, at least 4096)
-//! compaction: leveled           # leveled | tiered | lazy-leveled                          (default leveled)
+//! compaction: leveled           # leveled | tiered | lazy-leveled, or leveled,fanout=5     (default leveled)
 //! max_clock_offset: 500ms       # new versions further in the future are rejected   (default 500ms)
 //! request_timeout: 1s           # for requests that specify no timeout              (default 1s)
 //! ```
 //!
 //! The options of `stormglass serve` are keys too; see [`ServeConfig`].
 
+mod compaction;
 mod memory;
 mod raw;
 mod security;
@@ -37,10 +38,11 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
+use engine::compaction::Strategy;
 use engine::{Durability, Options};
 use stormglass_group::is_wildcard;
 
+pub use self::compaction::{parse_compaction, parse_strategy, strategy_text};
 pub use self::raw::VARIABLE_PREFIX;
 use self::raw::{RawConfig, Size, with_nearest_key};
 pub use self::security::{SecurityConfig, TlsFiles};
@@ -251,7 +253,9 @@ impl ServeConfig {
         }
         let compaction = match raw.compaction {
             None => defaults.strategy,
-            Some(text) => parse_compaction(&text).map_err(|reason| field("compaction", reason))?,
+            Some(value) => strategy_text(&value)
+                .and_then(|text| parse_compaction(&text))
+                .map_err(|reason| field("compaction", reason))?,
         };
         let folder = file.parent().unwrap_or(Path::new(""));
         let config = NodeConfig {
@@ -352,13 +356,13 @@ pub fn parse_cluster_id(text: &str) -> Result<u64, String> {
     id.ok_or_else(|| "expected 16 hexadecimal digits, as in `stormglass cluster status`".to_string())
 }
 
-/// Reads the name of a compaction strategy.
-pub fn parse_compaction(text: &str) -> Result<Strategy, String> {
-    match text.trim().replace('-', "_").as_str() {
-        "leveled" => Ok(Strategy::Leveled(Leveled::default())),
-        "tiered" => Ok(Strategy::Tiered(Tiered::default())),
-        "lazy_leveled" => Ok(Strategy::LazyLeveled(LazyLeveled::default())),
-        _ => Err(format!("invalid compaction strategy `{text}`: expected leveled, tiered or lazy-leveled")),
+/// Reads a number of keys or operations, such as `1000`, `10k` or `1.5M`.
+#[doc(hidden)]
+pub fn parse_count(text: &str) -> Result<u64, String> {
+    let number = text.trim().trim_end_matches("/s").strip_suffix(['B', 'b']).map(str::trim_end);
+    match number.filter(|number| number.ends_with(|letter: char| letter.is_ascii_digit())) {
+        Some(number) => Err(format!("`{text}` is a size in bytes, not a count: write {number}G for billions")),
+        None => engine::quantity::count(text),
     }
 }
 

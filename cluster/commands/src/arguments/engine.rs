@@ -10,6 +10,7 @@ use clap::{Args, ValueEnum};
 use engine::compaction::Strategy;
 use engine::{CachePolicy, Compression, Durability, Options};
 use stormglass_node::config::parse_durability;
+pub(crate) use stormglass_node::config::parse_strategy;
 
 /// Block compression algorithm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -92,24 +93,6 @@ impl EngineArguments {
             ..default
         }
     }
-}
-
-/// Parses a strategy name followed by comma-separated fields.
-pub(crate) fn parse_strategy(text: &str) -> Result<Strategy, String> {
-    let mut parts = text.split(',').map(str::trim);
-    let kind = parts.next().unwrap_or_default().replace('-', "_");
-    if !["leveled", "tiered", "lazy_leveled", "fifo"].contains(&kind.as_str()) {
-        return Err(format!("unknown strategy `{kind}`: expected leveled, tiered, lazy-leveled or fifo"));
-    }
-    let mut fields = serde_json::Map::from_iter([("kind".to_string(), serde_json::Value::from(kind))]);
-    for part in parts {
-        let (name, value) = part.split_once('=').ok_or_else(|| format!("`{part}` is not FIELD=NUMBER"))?;
-        let value = parse_bytes(value)? as u64;
-        fields.insert(name.trim().to_string(), serde_json::Value::from(value));
-    }
-    let strategy: Strategy = serde_json::from_value(fields.into()).map_err(|error| error.to_string())?;
-    strategy.validate().map_err(|error| error.to_string())?;
-    Ok(strategy)
 }
 
 /// Reads a number of bytes such as `4096`, `64KiB`, `256MiB`, `1GB`.

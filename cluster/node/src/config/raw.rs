@@ -64,7 +64,7 @@ pub(super) struct RawConfig {
     pub(super) memory_bytes: Option<Size>,
     pub(super) memory_limit: Option<Size>,
     pub(super) memtable_bytes: Option<Size>,
-    pub(super) compaction: Option<String>,
+    pub(super) compaction: Option<serde_yaml::Value>,
     pub(super) max_clock_offset: Option<String>,
     pub(super) request_timeout: Option<String>,
     pub(super) http: Option<String>,
