@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use stormglass_commands::arguments::engine::{EngineArguments, parse_bytes};
-use stormglass_node::config::parse_duration;
+use stormglass_node::config::{parse_count, parse_duration};
 use stormglass_node::coordinator::Level;
 
 use super::Workload;
@@ -36,7 +36,7 @@ pub(crate) struct Bench {
     #[arg(long, value_name = "NAME", conflicts_with = "data")]
     pub(crate) keyspace: Option<String>,
     /// Total number of operations; 10,000 unless --time is given.
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", value_parser = parse_count)]
     pub(crate) operations: Option<u64>,
     /// Run for this long instead of a fixed number of operations.
     #[arg(long, value_name = "TIME", value_parser = parse_duration, conflicts_with_all = ["operations", "verify"])]
@@ -46,17 +46,17 @@ pub(crate) struct Bench {
     pub(crate) clients: u64,
     /// Start this many operations per second, in total, instead of as many as possible. Latency then counts from when an operation
     /// was due, so it includes waiting for a free client.
-    #[arg(long, value_name = "N", conflicts_with_all = ["data", "verify"], value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
+    #[arg(long, value_name = "N", conflicts_with_all = ["data", "verify"], value_parser = parse_rate)]
     pub(crate) rate: Option<u64>,
     /// Let all clients share one pipelined connection to each node, send each request to a replica of its key, and avoid nodes that
     /// do not answer. Not with --history, which names each operation's node.
     #[arg(long, conflicts_with_all = ["data", "verify", "history"])]
     pub(crate) pool: bool,
     /// Number of distinct keys. Against nodes, 0 gives every write a new key; with --data, 0 means 100,000.
-    #[arg(long, value_name = "N", default_value_t = 0)]
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = parse_count)]
     pub(crate) keys: u64,
     /// Value size in bytes. Against nodes, a value has at least about 20.
-    #[arg(long, value_name = "N", default_value_t = 100)]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = parse_bytes)]
     pub(crate) value_bytes: usize,
     /// Percentage of operations that are reads (requires --keys).
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
@@ -78,6 +78,13 @@ pub(crate) struct Bench {
     pub(crate) history: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) embedded: EmbeddedBench,
+}
+
+fn parse_rate(text: &str) -> Result<u64, String> {
+    match parse_count(text)? {
+        rate @ 1..=100_000_000 => Ok(rate),
+        rate => Err(format!("{rate} is not in 1..=100000000")),
+    }
 }
 
 /// Options for benchmarking a data directory.

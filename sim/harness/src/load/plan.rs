@@ -102,8 +102,10 @@ struct RawLargeValues {
 }
 
 fn bandwidth(text: &str) -> Result<u64, Flaw> {
-    let not_understood = || Flaw::NotUnderstood { text: text.to_string(), expected: "bytes per second, e.g. 100kB/s" };
-    units::bytes(text.strip_suffix("/s").ok_or_else(not_understood)?, 1_000, 1 << 40)
+    units::bytes(text, 1_000, 1 << 40).map_err(|flaw| match flaw {
+        Flaw::NotUnderstood { text, .. } => Flaw::NotUnderstood { text, expected: "bytes per second, e.g. 100kB/s" },
+        other => other,
+    })
 }
 
 impl Checker {

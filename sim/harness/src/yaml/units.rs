@@ -6,7 +6,8 @@
 //!   range    1s..3s                       inclusive; a single time is a range of one value
 //!   share    0.1%  5%  200ppm             whole parts per million, at most 100%
 //!   drift    100ppm  -50ppm  0.01%        signed parts per million
-//!   rate     200/s                        whole operations per second
+//!   count    16  1_000  10k  1.5M         whole; k, M, G and T are powers of 1,000
+//!   rate     200/s  10k/s  200            whole operations per second
 //! ```
 //!
 //! A value with too much precision (`0.1us`) is rejected instead of rounded.
@@ -38,6 +39,8 @@ const TIME_UNITS: [(&[&str], u64); 5] = [
     (&["m", "min", "mins", "minute", "minutes"], 60_000_000),
     (&["h", "hr", "hrs", "hour", "hours"], 3_600_000_000),
 ];
+const COUNT_UNITS: [(&str, u64); 5] =
+    [("k", 1_000), ("K", 1_000), ("M", 1_000_000), ("G", 1_000_000_000), ("T", 1_000_000_000_000)];
 const SHARE_UNITS: [(&str, u64); 2] = [("ppm", 1), ("%", 10_000)];
 
 const TIME: &str = "a duration: expected a number followed by us, ms, s, m or h, e.g. 1.5s";
@@ -127,14 +130,14 @@ pub fn drift(text: &str) -> Result<i64, Flaw> {
 
 /// Operations per second.
 pub fn rate(text: &str) -> Result<u64, Flaw> {
-    let per_second = text.strip_suffix("/s").and_then(|number| scaled(number.trim_end(), 1));
+    let per_second = counted(text.strip_suffix("/s").unwrap_or(text).trim_end());
     let per_second = per_second.ok_or_else(|| not_understood(text, RATE))?;
     within_bounds(text, per_second, 1, RATE_MAX, |rate| format!("{rate}/s"))
 }
 
 /// A whole number from `least` to `most`.
 pub fn whole_number(text: &str, least: u64, most: u64) -> Result<u64, Flaw> {
-    let number = scaled(text, 1).ok_or_else(|| not_understood(text, WHOLE_NUMBER))?;
+    let number = counted(text).ok_or_else(|| not_understood(text, WHOLE_NUMBER))?;
     within_bounds(text, number, least, most, |number| number.to_string())
 }
 
@@ -235,6 +238,12 @@ fn scaled(text: &str, factor: u64) -> Option<u64> {
         return None;
     }
     u64::try_from(product / denominator).ok()
+}
+
+/// `16`, `1_000`, `10k` or `1.5M`.
+fn counted(text: &str) -> Option<u64> {
+    let text = text.replace('_', "");
+    scaled(&text, 1).or_else(|| with_unit(&text, &COUNT_UNITS))
 }
 
 fn with_unit(text: &str, units: &[(&str, u64)]) -> Option<u64> {
@@ -361,7 +370,10 @@ mod tests {
     #[test]
     fn rates_numbers_sizes_exponents_and_percentiles_keep_their_bounds() {
         assert_eq!(rate("200/s"), Ok(200));
-        assert!(rate("200").is_err() && rate("0/s").is_err() && rate("0.5/s").is_err());
+        assert_eq!(["10k/s", "10k", "10_000"].map(rate), [Ok(10_000), Ok(10_000), Ok(10_000)]);
+        assert_eq!(whole_number("1.5M", 0, u64::MAX), Ok(1_500_000));
+        assert!(["1B", "1MB", "1.0005k", "5m"].iter().all(|text| whole_number(text, 0, u64::MAX).is_err()));
+        assert!(rate("200/m").is_err() && rate("0/s").is_err() && rate("0.5/s").is_err());
         assert_eq!(whole_number("16", 1, 16), Ok(16));
         assert_eq!(whole_number(&u64::MAX.to_string(), 0, u64::MAX), Ok(u64::MAX));
         assert!(whole_number("18446744073709551616", 0, u64::MAX).is_err());

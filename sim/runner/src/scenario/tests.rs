@@ -299,7 +299,7 @@ fn one_flaw_raises_no_complaint_about_what_depends_on_it() {
         "workload: { duration: long }\nfaults: [{ at: 90s, isolate: { node: n1 } }, { every: 1m..2m, for: 1s, isolate: { node: n1 } }]",
         "workload: { clients: many }\nfaults: [{ at: 1s, partition: [[n1], [c70]] }]",
         "workload: { mix: { read: some, write: 1 } }",
-        "workload: { rate: 5000, duration: 1s }\nat_least: { read: 2000 }",
+        "workload: { rate: many, duration: 1s }\nat_least: { read: 2000 }",
     ] {
         let complaints = complaints(&with(lines));
         assert_eq!(complaints.len(), 1, "{complaints:#?}");

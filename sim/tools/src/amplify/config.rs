@@ -80,15 +80,15 @@ struct RawBurst {
 #[derive(Deserialize, Default)]
 #[serde(deny_unknown_fields, default)]
 struct RawWorkload {
-    keys: Option<Quantity>,
+    keys: Option<Count>,
     key_bytes: Option<Quantity>,
     value_bytes: Option<Quantity>,
     load: Option<RawLoad>,
-    overwrites: Option<Quantity>,
+    overwrites: Option<Count>,
     distribution: RawDistribution,
     deletes: Percent,
     expires: Option<Time>,
-    rate: Option<Quantity>,
+    rate: Option<Count>,
 }
 
 impl RawWorkload {
@@ -122,16 +122,12 @@ impl RawWorkload {
         Ok(Workload {
             keys,
             load,
-            overwrites: given(self.overwrites, overwrites),
-            distribution: match self.distribution {
-                RawDistribution::Uniform => Distribution::Uniform,
-                RawDistribution::Zipf => Distribution::Zipf { exponent: 0.99 },
-                RawDistribution::ZipfOf { zipf } => Distribution::Zipf { exponent: zipf },
-            },
+            overwrites: self.overwrites.map_or(overwrites, |count| count.0),
+            distribution: self.distribution.0.map_or(Distribution::Uniform, |exponent| Distribution::Zipf { exponent }),
             habits: Habits { deletes: self.deletes.0 / 100.0 },
             key_bytes,
             value_bytes,
-            rate: given(self.rate, 10_000),
+            rate: self.rate.map_or(10_000, |count| count.0),
             lives_micros: self.expires.map(|time| time.0),
         })
     }
@@ -143,7 +139,7 @@ struct RawEngine {
     preset: Preset,
     memtable: Option<Quantity>,
     compactions: Option<Quantity>,
-    strategy: Option<Strategy>,
+    strategy: Option<RawStrategy>,
 }
 
 /// The closest approximations of well-known configurations.
@@ -187,16 +183,41 @@ enum RawLoad {
     Ascending,
 }
 
-#[derive(Deserialize, Default)]
-#[serde(rename_all = "lowercase")]
-enum RawDistribution {
-    #[default]
-    Uniform,
-    /// With the exponent of YCSB.
-    #[serde(rename = "zipf", alias = "zipfian")]
-    Zipf,
-    #[serde(untagged)]
-    ZipfOf { zipf: f64 },
+/// The exponent of a Zipf distribution; `None` for the uniform one.
+#[derive(Default)]
+struct RawDistribution(Option<f64>);
+
+impl<'d> Deserialize<'d> for RawDistribution {
+    fn deserialize<D: Deserializer<'d>>(deserializer: D) -> Result<Self, D::Error> {
+        let value = serde_yaml::Value::deserialize(deserializer)?;
+        let exponent = value.as_mapping().filter(|map| map.len() == 1).and_then(|map| map.get("zipf")?.as_f64());
+        match value.as_str().map(str::to_ascii_lowercase).as_deref() {
+            Some("uniform") => Ok(Self(None)),
+            // The exponent of YCSB.
+            Some("zipf" | "zipfian") => Ok(Self(Some(0.99))),
+            _ if exponent.is_some() => Ok(Self(exponent)),
+            _ => Err(serde::de::Error::custom("invalid distribution: expected uniform, zipf or { zipf: 0.99 }")),
+        }
+    }
+}
+
+struct RawStrategy(Strategy);
+
+impl<'d> Deserialize<'d> for RawStrategy {
+    fn deserialize<D: Deserializer<'d>>(deserializer: D) -> Result<Self, D::Error> {
+        let text = cluster::config::strategy_text(&serde_yaml::Value::deserialize(deserializer)?);
+        text.and_then(|text| cluster::config::parse_strategy(&text)).map(Self).map_err(serde::de::Error::custom)
+    }
+}
+
+/// A number of keys or writes.
+#[derive(Debug, Clone, Copy)]
+struct Count(u64);
+
+impl<'d> Deserialize<'d> for Count {
+    fn deserialize<D: Deserializer<'d>>(deserializer: D) -> Result<Self, D::Error> {
+        from_text(deserializer, |text| cluster::config::parse_count(text).map(Self))
+    }
 }
 
 /// A whole number, with a unit if there is one.
@@ -289,7 +310,7 @@ impl Config {
         let config = Self {
             name,
             workload,
-            strategy: engine.strategy.unwrap_or(strategy),
+            strategy: engine.strategy.map_or(strategy, |raw| raw.0),
             memtable_bytes: engine.memtable.map_or(memtable_bytes, |quantity| quantity.0),
             compaction_jobs: engine.compactions.map_or(2, |quantity| quantity.0 as usize),
             pace,
@@ -302,7 +323,6 @@ impl Config {
     fn check(&self) -> Result<(), String> {
         let Workload { keys, rate, key_bytes, value_bytes, distribution, .. } = &self.workload;
         let writes = self.workload.writes();
-        self.strategy.validate().map_err(|error| format!("engine.strategy: {error}"))?;
         if *keys == 0 {
             return Err("workload.keys must be at least 1".to_string());
         }
@@ -390,6 +410,9 @@ mod tests {
             ("workload: { keys: 1M, rate: 0 }", "workload.rate must be at least 1"),
             ("workload: { keys: 1M, colour: red }", "colour"),
             ("workload: { keys: many }", "such as 300M"),
+            ("workload: { keys: 1B }", "write 1G for billions"),
+            ("workload: { keys: 1M, distribution: latest }", "expected uniform, zipf or { zipf: 0.99 }"),
+            ("workload: { keys: 1M }\nengine: { strategy: 'tiered,runs=1' }", "invalid `runs` 1"),
             ("workload: { rate: 5 }", "workload.keys is missing"),
             ("workload: { keys: 8000T, rate: 8000T }", "ten million times"),
             ("workload: { keys: 1T, rate: 1 }", "years"),

@@ -20,6 +20,8 @@ const CLIENT_TIMEOUT_MICROS_DEFAULT: u64 = 2_000_000;
 const KEYS_DEFAULT: u64 = 16;
 const KEYS_MAX: u64 = 1_000_000;
 const ZIPF_THOUSANDTHS_MAX: u64 = 5_000;
+/// The exponent of YCSB.
+const ZIPF_THOUSANDTHS_DEFAULT: u32 = 990;
 const BURST_MAX: u64 = 1_000;
 const WEIGHT_MAX: u64 = 1_000_000;
 /// A value must hold the number that makes it unique.
@@ -28,6 +30,16 @@ pub(super) const VALUE_BYTES_MOST: u64 = cluster::limits::MAX_VALUE_BYTES as u64
 const VALUE_BYTES_DEFAULT: (u64, u64) = (16, 100);
 /// The default minimum of successful operations for each kind in the mix.
 const AT_LEAST_DEFAULT: u64 = 100;
+
+/// The targets, by the words of `stormglass keyspace create`.
+const TARGETS_BY_KEYSPACE: [(&str, WorkloadKind); 6] = [
+    ("kv", WorkloadKind::Rows),
+    ("lww", WorkloadKind::Rows),
+    ("siblings", WorkloadKind::Carts),
+    ("linearizable", WorkloadKind::Registers),
+    ("document", WorkloadKind::Documents),
+    ("wide", WorkloadKind::Cells),
+];
 
 impl Validator {
     pub(super) fn workload(&mut self, raw: &raw::Workload, replication: u16, node_count: u16) -> WorkloadSettings {
@@ -76,7 +88,9 @@ impl Validator {
     }
 
     fn target(&mut self, raw: &Option<Text>) -> WorkloadKind {
-        let target = self.value(raw, WorkloadKind::Rows, |text| word(text, WorkloadKind::ALL));
+        let target = self.value(raw, WorkloadKind::Rows, |text| {
+            word(text, &TARGETS_BY_KEYSPACE).or_else(|_| word(text, WorkloadKind::ALL))
+        });
         if let (Some(text), true, false) = (raw, !target.is_default_keyspace(), self.has_metadata) {
             self.refuse(text.path.clone(), Contradiction::NoMetadataGroup);
         }
@@ -87,7 +101,8 @@ impl Validator {
         let zipf = match raw {
             None => return KeyDistribution::Uniform,
             Some(TextOrMap::Text(text)) => {
-                let words = [("uniform", KeyDistribution::Uniform)];
+                let zipf = KeyDistribution::Zipf { exponent_thousandths: ZIPF_THOUSANDTHS_DEFAULT };
+                let words = [("uniform", KeyDistribution::Uniform), ("zipf", zipf), ("zipfian", zipf)];
                 return self.value(&Some(text.clone()), KeyDistribution::Uniform, |text| word(text, &words));
             }
             Some(TextOrMap::Map(distribution)) => &distribution.zipf,
