@@ -141,6 +141,16 @@ impl LoadRecord {
         self.attempts.iter().filter(|attempt| attempt.during.contains(&micros)).count() as u64
     }
 
+    /// Every request.
+    pub fn attempts(&self) -> &[Attempt] {
+        &self.attempts
+    }
+
+    /// Every reading of the meters, with its time.
+    pub fn readings(&self) -> impl Iterator<Item = (u64, &BTreeMap<NodeId, Meters>)> {
+        self.samples.iter().map(|sample| (sample.at_micros, &sample.nodes))
+    }
+
     pub(super) fn begun(&self, during: &Range<u64>) -> impl Iterator<Item = &Attempt> + Clone {
         self.attempts.iter().filter(move |attempt| during.contains(&attempt.during.start))
     }

@@ -4,7 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use super::{Observations, Progress, observations, sealed, verdict};
+use stormglass_harness::load::LoadRecord;
+
+use super::{Observations, Progress, Study, observations, sealed, verdict};
 use crate::check::Findings;
 use crate::scenario::Scenario;
 use crate::world::Recording;
@@ -21,6 +23,14 @@ pub struct Measured {
 }
 
 impl Scenario {
+    /// Runs it on a cluster that holds every key and `ballast_bytes` of other rows, and returns only its requests and meters. The
+    /// error says why the run ended early.
+    pub fn meter(&self, seed: u64, ballast_bytes: u64) -> Result<LoadRecord, String> {
+        let study = Study { is_twin: true, preload_bytes: Some(ballast_bytes), ..Study::default() };
+        let observed = sealed(self, seed, &Progress::default(), Recording::last(0), (None, study)).value;
+        if observed.unsettled.is_empty() { Ok(observed.load) } else { Err(observed.unsettled.join("; ")) }
+    }
+
     /// Like [`Self::observe`], with the stale reads and the lost writes.
     pub fn measure(&self, seed: u64) -> Measured {
         let sealed = sealed(self, seed, &Progress::default(), Recording::last(0), Default::default());

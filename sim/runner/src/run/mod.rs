@@ -47,6 +47,7 @@ mod monitoring;
 mod nodes;
 mod operators;
 mod phases;
+mod preload;
 mod races;
 mod reopening;
 mod repair;
@@ -381,7 +382,7 @@ async fn observe(
     simulator: Simulator,
     plan: Scenario,
     progress: Progress,
-    (reports, Study { branch, knock_out, is_twin, .. }): (Option<Reports>, Study),
+    (reports, Study { branch, knock_out, is_twin, preload_bytes, .. }): (Option<Reports>, Study),
 ) -> Observed {
     Metering::prepare(&simulator, &plan.load_checks());
     audit::begin(&simulator, &plan);
@@ -391,6 +392,9 @@ async fn observe(
         simulator.keep_messages(detail::MESSAGES_KEPT_MAX);
     }
     let (cluster, failures) = nodes::Cluster::start(&simulator, &plan, knock_out).await;
+    if let Some(ballast_bytes) = preload_bytes.filter(|_| failures.is_empty()) {
+        preload::run(&simulator, &plan, ballast_bytes).await;
+    }
     let zero = simulator.now_micros();
     if !failures.is_empty() {
         return Observed { unsettled: failures, ..Observed::default() };

@@ -20,6 +20,8 @@ pub struct Study {
     pub keeps_causes: bool,
     /// Whether the run ends once its load has been recorded.
     pub is_twin: bool,
+    /// For such a run: every key is written first, and so many bytes of other rows.
+    pub preload_bytes: Option<u64>,
     pub branch: Option<Branch>,
     pub knock_out: Option<super::KnockOut>,
 }

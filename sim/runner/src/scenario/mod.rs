@@ -94,7 +94,8 @@ impl Scenario {
         file::parse(file, text, |tree| Self::from_tree(file, tree))
     }
 
-    fn from_tree(file: &str, tree: &Node) -> Result<Self, Vec<Note>> {
+    /// Validates a file that is already parsed.
+    pub fn from_tree(file: &str, tree: &Node) -> Result<Self, Vec<Note>> {
         file::validate(tree, |raw| validate::scenario(file, raw))
     }
 
