@@ -77,7 +77,7 @@ pub(super) fn options(config: &Config) -> Options {
 }
 
 /// The final live data size, in SSTable bytes.
-fn live_bytes(workload: &Workload, measures: &Measures) -> u64 {
+pub(super) fn live_bytes(workload: &Workload, measures: &Measures) -> u64 {
     let popularity = Popularity::new(workload.keys, workload.distribution);
     let contents = Contents::written(workload.overwrites as f64).over(Contents::loaded(1.0)).purged();
     let mut keys = workload.keys as f64 * contents.entries(&popularity, workload.habits);
@@ -93,13 +93,17 @@ fn levels(outcome: &Outcome) -> Vec<LevelFact> {
     (0..).zip(&outcome.levels).map(fact).collect()
 }
 
-/// Block reads with a cold cache and 10 filter bits per key, allocated across levels as the engine does.
 fn reads(outcome: &Outcome, live_bytes: u64) -> ReadFact {
-    let entries: Vec<u64> = outcome.levels.iter().map(|held| held.entries).collect();
+    reads_of_levels(&outcome.levels, live_bytes)
+}
+
+/// Block reads with a cold cache and 10 filter bits per key, allocated across levels as the engine does.
+pub(super) fn reads_of_levels(levels: &[Held], live_bytes: u64) -> ReadFact {
+    let entries: Vec<u64> = levels.iter().map(|held| held.entries).collect();
     let bits = filter_millibits(&entries, 10_000);
     let all = entries.iter().sum::<u64>().max(1) as f64;
     let (mut passed, mut hit, mut runs) = (0.0, 0.0, 0.0);
-    for (held, bits) in outcome.levels.iter().zip(bits) {
+    for (held, bits) in levels.iter().zip(bits) {
         let rate = false_positive_rate(bits);
         let of_level = held.runs as f64 * rate;
         // On average, half of the other runs in the key's level are probed first.
@@ -108,7 +112,7 @@ fn reads(outcome: &Outcome, live_bytes: u64) -> ReadFact {
         runs += held.runs as f64;
     }
     // A long scan also reads the obsolete data in its range.
-    let scan_bytes = outcome.table_bytes() as f64 / live_bytes.max(1) as f64;
+    let scan_bytes = levels.iter().map(|held| held.bytes).sum::<u64>() as f64 / live_bytes.max(1) as f64;
     ReadFact { hit_blocks: hit, miss_blocks: passed, seek_blocks: runs, scan_bytes }
 }
 

@@ -26,6 +26,8 @@ mod simulate;
 mod stalls;
 pub mod steady;
 pub mod structures;
+#[doc(hidden)]
+pub mod sustained;
 pub mod textbook;
 mod tree;
 mod workload;

@@ -94,7 +94,7 @@ pub(super) fn outcome(workload: &Workload, tree: Tree) -> Outcome {
     }
 }
 
-fn held(tree: &Tree, level: usize) -> Held {
+pub(super) fn held(tree: &Tree, level: usize) -> Held {
     let runs = tree.shape.runs(level);
     Held {
         runs: runs.len(),
