@@ -14,6 +14,7 @@
 //!     ├─▶ markdown  report.md, which embeds the two charts
 //!     ├─▶ svg       timeline.svg and latency.svg
 //!     └─▶ run_page  report.html, from facts and detail; page has the shared HTML layout
+//!   advice          a recommendation for the user's workload, with its evidence
 //!   campaign        summarises results.jsonl: failure causes, coverage and speed
 //!   cap             the CAP report; statistics computes its confidence intervals
 //!   amplification   write, space and read amplification of a compaction strategy
@@ -29,6 +30,8 @@
 
 #![warn(missing_docs, unreachable_pub)]
 
+#[doc(hidden)]
+pub mod advice;
 pub mod amplification;
 mod band;
 pub mod campaign;

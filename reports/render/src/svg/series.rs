@@ -52,6 +52,9 @@ fn draw(canvas: &Canvas<'_>, named: &Chart<'_>, points: &[(f64, f64)]) -> Drawin
     Ok(())
 }
 
+/// A line with more points than this has a marker on only some.
+const MARKED_POINTS_MAX: usize = 16;
+
 /// Like [`line_chart`], for up to four named series. Each has its own colour and marker.
 pub(crate) fn lines_chart(named: &Chart<'_>, lines: &[(&str, Vec<(f64, f64)>)]) -> Result<String, ReportError> {
     let colours = [LINE, RGBColor(0x00, 0x9E, 0x73), RGBColor(0xE6, 0x9F, 0x00), RGBColor(0xD5, 0x5E, 0x00)];
@@ -72,7 +75,8 @@ pub(crate) fn lines_chart(named: &Chart<'_>, lines: &[(&str, Vec<(f64, f64)>)]) 
         let mut chart = plane(&area, (right, top * 1.08), (named.flat, named.upright))?;
         for (place, (_, points)) in lines.iter().enumerate() {
             chart.draw_series([PathElement::new(points.clone(), colours[place].stroke_width(2))])?;
-            for point in points.iter().skip(2 * place).step_by(8) {
+            let (first, step) = if points.len() <= MARKED_POINTS_MAX { (0, 1) } else { (2 * place, 8) };
+            for point in points.iter().skip(first).step_by(step) {
                 legend::draw_point(canvas, place, colours[place], chart.backend_coord(point))?;
             }
         }
