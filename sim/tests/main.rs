@@ -19,6 +19,7 @@ mod full_runs;
 mod histories;
 mod lints;
 mod museum;
+mod planning;
 mod program;
 mod readme;
 mod real;

@@ -59,10 +59,16 @@ pub(crate) enum Command {
     ReplicaSets(crate::replica_sets::ReplicaSets),
     /// Predict the write, read and space amplification of a workload under a compaction strategy.
     Amplify(crate::amplify::Amplify),
+    /// Print a workload file for the reports, from YCSB properties, a CSV trace or a running cluster.
+    Workload(crate::workload::Workload),
+    /// Measure this machine's CPU costs and sync latency, for `storm report capacity`.
+    Calibrate(crate::calibrate::Calibrate),
     /// List the scenario library by topic.
     List(List),
-    /// Write a standalone HTML report on a run, a campaign, quorum trade-offs or amplification.
-    #[command(after_help = "Example:\n  storm report run standard --seed 42 --out out/run")]
+    /// Write a standalone HTML report on a run or a campaign, or on the replication, compaction or capacity of a workload.
+    #[command(
+        after_help = "Examples:\n  storm report run standard --seed 42 --out out/run\n  storm report cap sim/workloads/orders.yaml"
+    )]
     Report(crate::report::Report),
     /// Mutation testing: build known bugs into a copy of the source tree, and measure which of them are found.
     Museum(crate::museum::Museum),

@@ -9,6 +9,7 @@ mod amplify;
 mod amplify_odds;
 mod amplify_theory;
 mod arguments;
+mod calibrate;
 mod campaign;
 mod check;
 mod command_line;
@@ -41,6 +42,7 @@ mod transactions;
 mod transactions_check;
 mod watchdog;
 mod workers;
+mod workload;
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -61,6 +63,7 @@ pub fn main() -> ExitCode {
     let done = match &arguments.command {
         Command::Syscalls(_) if !IS_LINUX => Err(Failed::needs_linux("syscalls", "trace system calls")),
         Command::Threads(_) if !IS_LINUX => Err(Failed::needs_linux("threads", "evict files from the page cache")),
+        Command::Calibrate(_) if !IS_LINUX => Err(Failed::needs_linux("calibrate", "read the CPU time of processes")),
         Command::Run(run) if run.real || run.print => run::run(run, json),
         Command::Run(run) => watchdog::supervise(|| run::run(run, json)),
         Command::Worker => workers::serve(),
@@ -79,6 +82,8 @@ pub fn main() -> ExitCode {
         Command::Consensus(consensus) => consensus::consensus(consensus, json),
         Command::ReplicaSets(arguments) => Ok(replica_sets::replica_sets(arguments, json)),
         Command::Amplify(amplify) => amplify::amplify(amplify, json),
+        Command::Workload(arguments) => workload::workload(arguments, json),
+        Command::Calibrate(arguments) => calibrate::calibrate(arguments, json),
         Command::List(list) => list::list(list, json),
         Command::KnockOuts(arguments) => watchdog::supervise(|| knock_outs::knock_outs(arguments, json)),
         Command::Museum(museum) => museum::museum(museum, json),

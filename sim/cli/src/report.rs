@@ -1,9 +1,10 @@
 //! `storm report`: standalone HTML reports that need no network.
-//! The `cap` and `amplification` submodules run their own measurements.
+//! The `cap`, `amplification` and `workload` submodules run their own measurements.
 
 mod amplification;
 mod cap;
 mod shards;
+mod workload;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,6 +19,7 @@ use stormglass_runner::scenario::Window;
 use stormglass_tools::campaign::ProbeCounts;
 
 use self::shards::Merged;
+pub(crate) use self::workload::with_progress;
 use crate::{Failed, failed_at, named, print, print_as, results};
 
 #[derive(Debug, Args)]
@@ -32,11 +34,12 @@ enum Kind {
     Run(RunReport),
     /// Report on a campaign's results: failures by cause, coverage, speed, slowest runs.
     Campaign(CampaignReport),
-    /// Measure every choice of N, R and W under every kind of fault, and report the trade-offs.
+    /// Recommend a replication factor and consistency levels for a workload. Without one, survey every choice under every fault.
     Cap(cap::CapReport),
-    /// Validate the compaction simulator against the engine and theory, and report the costs and savings of filters, cache and other
-    /// structures.
+    /// Recommend a compaction strategy for a workload. Without one, validate the compaction model, and measure filters and the cache.
     Amplification(amplification::AmplificationReport),
+    /// Find how much of a workload its machines carry: healthy, with a node down, during a rebuild and after a pause.
+    Capacity(workload::CapacityReport),
 }
 
 #[derive(Debug, Args)]
@@ -88,6 +91,7 @@ pub(crate) fn report(report: &Report, json: bool) -> Result<ExitCode, Failed> {
         Kind::Campaign(arguments) => campaign(arguments, json),
         Kind::Cap(arguments) => cap::cap(arguments, json),
         Kind::Amplification(arguments) => amplification::amplification(arguments, json),
+        Kind::Capacity(arguments) => workload::capacity(arguments, json),
     }
 }
 

@@ -52,6 +52,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("sim/replay", &[]),
     ("sim/dynamodb", &["stormglass_sim_dynamodb"]),
     ("sim/tools", &["stormglass_tools"]),
+    ("sim/planning", &["stormglass_planning"]),
     ("sim/cli", &["stormglass_sim_cli"]),
     ("sim/program", &[]),
     ("sim", &["sim"]),

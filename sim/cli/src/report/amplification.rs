@@ -1,4 +1,5 @@
 //! `storm report amplification`: the compaction simulator against engine and theory, and the costs and savings of each structure.
+//! With a workload file, `stormglass_planning` makes the report instead.
 //!
 //! ```text
 //!   stormglass_tools::amplify ─▶ cases, growths, structures         deterministic: the same on every machine
@@ -7,6 +8,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
+use std::time::Duration;
 
 use clap::Args;
 use reports::evidence::{CaseFact, EvidenceFacts, Experiment, OFF_MOST, evidence_summary};
@@ -15,6 +17,7 @@ use serde_json::{Value, json};
 use stormglass_tools::amplify::evidence::{against_engine, against_theory};
 use stormglass_tools::amplify::structures::structures;
 
+use super::workload::Request;
 use crate::syscalls::beside;
 use crate::{Failed, print};
 
@@ -23,14 +26,26 @@ const FILTERS: [&str; 6] = ["experiment", "filters", "--keys", "300000", "--quer
 const CACHE: [&str; 4] = ["experiment", "cache", "--data", "128MiB"];
 
 #[derive(Debug, Args)]
-#[command(after_help = "Example:\n  \
+#[command(after_help = "Examples:\n  \
+    storm report amplification sim/workloads/orders.yaml\n  \
     storm report amplification --out out/amplification\n\n\
-    Requires `stormglass` next to storm (cargo build --release -p cluster), which measures filters and cache on this \
+    With FILE, it compares compaction strategies for that workload. Exit codes: 0 a strategy meets the targets; 1 none does; 2 invalid \
+    input; 3 environment failure; 4 the time ran out.\n\n\
+    Without FILE, it requires `stormglass` next to storm (cargo build --release -p cluster), which measures filters and cache on this \
     machine. All other results come from the simulator and are the same everywhere.\n\n\
     Exit codes: 0 every simulated result is within 10% of the engine's, and the median is within 5%; 1 otherwise; 2 \
     invalid usage; 3 environment failure.")]
 pub(super) struct AmplificationReport {
-    /// Where to write amplification-report.html, .md, .csv and .json, and the chart.
+    /// A workload file, YCSB properties or a CSV trace.
+    #[arg(value_name = "FILE", conflicts_with_all = ["seed", "stormglass"])]
+    file: Option<PathBuf>,
+    /// With FILE: stop after this long, and report what is known.
+    #[arg(long, value_name = "TIME", requires = "file", conflicts_with_all = ["seed", "stormglass"], value_parser = cluster::config::parse_duration)]
+    time: Option<Duration>,
+    /// With FILE: strategies to model in parallel [default: one per CPU].
+    #[arg(long, value_name = "N", requires = "file", conflicts_with_all = ["seed", "stormglass"])]
+    jobs: Option<usize>,
+    /// Where to write the page and its data.
     #[arg(long, value_name = "DIR", default_value = "out/amplification")]
     out: PathBuf,
     /// Random seed for the real engine's workloads.
@@ -42,6 +57,17 @@ pub(super) struct AmplificationReport {
 }
 
 pub(super) fn amplification(arguments: &AmplificationReport, json: bool) -> Result<ExitCode, Failed> {
+    let Some(file) = &arguments.file else { return validate(arguments, json) };
+    let AmplificationReport { out, jobs, time, .. } = arguments;
+    Request { name: "amplification", file, out, jobs: *jobs, time: *time, is_json: json }.answer(
+        |file, work, command| {
+            let report = stormglass_planning::compaction::report(file, work)?;
+            Ok((report.advice(file, command), json!(report)))
+        },
+    )
+}
+
+fn validate(arguments: &AmplificationReport, json: bool) -> Result<ExitCode, Failed> {
     crate::results::folder(&arguments.out)?;
     let stormglass = arguments.stormglass.clone().map_or_else(beside, Ok)?;
     let (bar, told) = crate::progress::steps(json);

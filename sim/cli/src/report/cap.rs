@@ -1,5 +1,5 @@
 //! `storm report cap`: surveys quorum settings under faults and writes the report. Each run is recorded as it finishes, so that `--resume`
-//! can continue after an interruption.
+//! can continue after an interruption. With a workload file, `stormglass_planning` makes the report instead.
 //!
 //! ```text
 //!   DIR/runs.jsonl         the settings, then one line per run
@@ -18,9 +18,11 @@ use clap::Args;
 use reports::cap::{CapFacts, CapRun};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use stormglass_planning::replication;
 use stormglass_runner::scenario::{TIME_MICROS_MAX, time_text};
 use stormglass_tools::cap::{Case, Done, Settings, facts_of_cases, survey_cases};
 
+use super::workload::Request;
 use crate::{Failed, failed_at, print, progress};
 
 /// The maximum length of a line in runs.jsonl.
@@ -28,26 +30,35 @@ const LINE_BYTES_MAX: u64 = 1 << 16;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
+    storm report cap sim/workloads/orders.yaml\n  \
     storm report cap\n  \
     storm report cap --runs 10 --cells n3-quorum-quorum --cells flapping\n\n\
-    A cell is named after N, R, W and its fault, as in n3-quorum-one-flapping. There are 240 cells. N is 3 or 5. R and W \
+    With FILE, it compares the settings that suit that workload, in about a minute. Exit codes: 0 a setting meets the targets; 1 none \
+    does; 2 invalid input; 3 environment failure; 4 undecided within --time or --runs.\n\n\
+    Without FILE, it surveys a built-in workload, which takes hours. A cell is named after N, R, W and its fault, as in n3-quorum-one-flapping. There are 240 cells. N is 3 or 5. R and W \
     are each one, quorum or all, or the pair is replaced by siblings, registers or group, as in n3-siblings-flapping. The \
     faults are none, minority-cut-off, majority-split, one-way, flapping, slow-node, crash-loop, skewed-clocks, \
     moving-data and lost-disk. The same settings and seed give the same results on every machine, with any number of jobs.\n\n\
     Exit codes: 0 no cell contradicts theory; 1 a cell does; 2 invalid usage; 3 environment failure.")]
 pub(super) struct CapReport {
+    /// A workload file, YCSB properties or a CSV trace.
+    #[arg(value_name = "FILE", conflicts_with_all = ["duration", "cells", "resume"])]
+    file: Option<PathBuf>,
+    /// With FILE: begin no simulation after this long, and report what is known.
+    #[arg(long, value_name = "TIME", requires = "file", conflicts_with_all = ["duration", "cells", "resume"], value_parser = cluster::config::parse_duration)]
+    time: Option<Duration>,
     /// Where to write the report, the scenario of each cell, and the runs.
     #[arg(long, value_name = "DIR", default_value = "out/cap")]
     out: PathBuf,
-    /// Runs per cell.
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=100_000))]
-    runs: u64,
+    /// Runs per cell [default: 100], or with FILE, per promising setting [default: 3].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=100_000))]
+    runs: Option<u64>,
     /// Virtual duration of each run; the fault is active during the middle half.
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_duration)]
     duration: Duration,
-    /// The seed from which the seeds of all runs are derived.
-    #[arg(long, value_name = "N", default_value_t = 1)]
-    seed: u64,
+    /// The seed from which the seeds of all runs are derived [default: 1, or the file's own].
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
     /// Parallel runs [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
@@ -67,11 +78,33 @@ struct RunLine {
     measured: CapRun,
 }
 
+impl CapReport {
+    fn runs_per_cell(&self) -> u64 {
+        self.runs.unwrap_or(100)
+    }
+
+    fn survey_seed(&self) -> u64 {
+        self.seed.unwrap_or(1)
+    }
+}
+
 pub(super) fn cap(arguments: &CapReport, json: bool) -> Result<ExitCode, Failed> {
+    let Some(file) = &arguments.file else { return survey(arguments, json) };
+    let request =
+        Request { name: "cap", file, out: &arguments.out, jobs: arguments.jobs, time: arguments.time, is_json: json };
+    request.answer(|file, work, command| {
+        let seed = arguments.seed.unwrap_or(file.scenario.seed);
+        let runs = arguments.runs.unwrap_or(replication::RUNS_DEFAULT);
+        let report = replication::report(file, seed, runs, work)?;
+        Ok((report.advice(file, format!("{command} --runs {runs} --seed {seed}")), json!(report)))
+    })
+}
+
+fn survey(arguments: &CapReport, json: bool) -> Result<ExitCode, Failed> {
     crate::results::folder(&arguments.out)?;
     let started = Instant::now();
     let duration_micros = u64::try_from(arguments.duration.as_micros()).unwrap_or(u64::MAX);
-    let settings = Settings { seed: arguments.seed, duration_micros };
+    let settings = Settings { seed: arguments.survey_seed(), duration_micros };
     let chosen = chosen(&arguments.cells)?;
     let folder = arguments.out.join("scenarios");
     fs::create_dir_all(&folder).map_err(failed_at(&folder))?;
@@ -120,7 +153,7 @@ fn make(
     file.write_all(text.as_bytes()).map_err(failed_at(path))?;
     let bar = progress::bar(
         json,
-        Some(arguments.runs * chosen.len() as u64),
+        Some(arguments.runs_per_cell() * chosen.len() as u64),
         "{bar:40} {pos}/{len} runs, {per_sec}, {eta} left",
     );
     // A run that cannot be recorded still goes into the report. The first write error is returned at the end.
@@ -135,7 +168,7 @@ fn make(
         bar.inc(1);
     };
     let jobs = crate::campaign::jobs(arguments.jobs);
-    let by_cell = survey_cases(chosen, settings, arguments.runs, jobs, done, &hear);
+    let by_cell = survey_cases(chosen, settings, arguments.runs_per_cell(), jobs, done, &hear);
     bar.finish_and_clear();
     first_error.into_inner().map_or(Ok(by_cell), Err).map_err(failed_at(path))
 }
@@ -203,7 +236,11 @@ fn parse_duration(text: &str) -> Result<Duration, String> {
 fn command(arguments: &CapReport) -> String {
     let duration = humantime::format_duration(arguments.duration).to_string().replace(' ', "");
     let cells: String = arguments.cells.iter().map(|cell| format!(" --cells {cell}")).collect();
-    format!("storm report cap --runs {} --duration {duration} --seed {}{cells}", arguments.runs, arguments.seed)
+    format!(
+        "storm report cap --runs {} --duration {duration} --seed {}{cells}",
+        arguments.runs_per_cell(),
+        arguments.survey_seed()
+    )
 }
 
 fn show(facts: &CapFacts, page: &Path, took: Duration, resumed: usize, json: bool) {

@@ -1,0 +1,231 @@
+//! Words the capacity of a cluster.
+//! It decides nothing.
+
+use reports::advice::{Advice, Finding, Plot, Section, duration};
+use stormglass_harness::runtime::Meters;
+
+use super::trial::{PAUSE_MICROS, RECOVERY_MICROS, retries};
+use super::{Condition, Curve, Point, Report};
+use crate::file::WorkloadFile;
+use crate::words::{percent, plural, rounded};
+
+const OFFERED: &str = "offered load (operations per second)";
+
+/// The most commands that a recommendation lists.
+const ADDED_NODES_MAX: usize = 12;
+
+impl Condition {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Healthy => "healthy",
+            Self::NodeDown => "a node down",
+            Self::Rebuild => "during a rebuild",
+            Self::AfterPause => "after a pause",
+        }
+    }
+}
+
+impl Report {
+    pub fn advice(&self, file: &WorkloadFile, command: String) -> Advice {
+        let measured =
+            if self.curves.is_empty() { Vec::new() } else { vec![self.limits(file), self.plots(), self.points()] };
+        Advice {
+            title: format!("Capacity for {}", file.scenario.name),
+            finding: self.finding(),
+            recommendation: self.recommendation(file),
+            steps: self.steps(file),
+            sections: measured.into_iter().chain([file.section(), self.uncertainty(file)]).collect(),
+            command,
+        }
+    }
+
+    /// If capacity grows in proportion to the nodes. `None` if no load meets the targets.
+    fn nodes_needed(&self, file: &WorkloadFile) -> Option<usize> {
+        (self.sustainable > 0.0).then(|| (file.nodes() as f64 * self.rate / self.sustainable).ceil() as usize)
+    }
+
+    fn recommendation(&self, file: &WorkloadFile) -> String {
+        let Some(healthy) = self.curves.first().filter(|_| self.finding() != Finding::Undecided) else {
+            return "The time ran out before every load was measured; raise --time.".to_string();
+        };
+        let saturates = match (self.disk_capacity.filter(|disk| *disk < healthy.capacity), healthy.bottleneck) {
+            (Some(disk), _) => format!("The disk saturates first, at {} a second.", rounded(disk)),
+            (None, Some(resource)) => {
+                format!("The {resource} saturates first, at {} a second.", rounded(healthy.capacity))
+            }
+            (None, None) => {
+                format!("Goodput peaks at {} a second, before any resource saturates.", rounded(healthy.capacity))
+            }
+        };
+        let (rate, sustainable) = (rounded(self.rate), rounded(self.sustainable));
+        let nodes = plural(file.nodes(), "node");
+        let cause = match self.limited_by {
+            None => "once compaction and reads load the disks",
+            Some(Condition::Healthy) => "even when healthy",
+            Some(Condition::NodeDown) => "with a node down",
+            Some(condition) => condition.name(),
+        };
+        match self.nodes_needed(file) {
+            _ if self.finding() == Finding::Meets => format!(
+                "Keep {nodes}: the workload's {rate} operations a second meet the targets, as does any load up to {sustainable}. {saturates}"
+            ),
+            Some(needed) => format!(
+                "Grow to about {needed} nodes: the workload's {rate} operations a second miss the targets {cause}, and the limit for \
+                 {nodes} is {sustainable}. {saturates}"
+            ),
+            None => format!(
+                "No measured load meets the targets {cause}, so more nodes may not help; `storm report cap` compares other levels. {saturates}"
+            ),
+        }
+    }
+
+    fn steps(&self, file: &WorkloadFile) -> Vec<(String, String)> {
+        match (self.finding(), self.nodes_needed(file)) {
+            (Finding::Meets, _) => {
+                let command = format!(
+                    "stormglass bench --pool --clients 256 --time 30s --rate {} \\\n--reads {:.0} --keys {} --value-bytes {:.0} --consistency {}",
+                    self.rate,
+                    100.0 * file.shares()[0],
+                    file.keys,
+                    file.value_bytes(),
+                    file.scenario.workload.consistency.write
+                );
+                vec![("Confirm it on a test cluster; this writes to the default keyspace:".to_string(), command)]
+            }
+            (Finding::Misses, Some(needed)) => {
+                let added = (file.nodes() + 1..=needed).take(ADDED_NODES_MAX);
+                let commands: Vec<String> =
+                    added.map(|node| format!("stormglass cluster add n{node} HOST:PORT")).collect();
+                let rest = if needed - file.nodes() > ADDED_NODES_MAX { ", and so on" } else { "" };
+                let place = format!(
+                    "Run this report again with `nodes: {needed}`. Then start the new nodes, and add them{rest}:"
+                );
+                vec![(place, commands.join("\n") + "\nstormglass cluster rebalance")]
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn limits(&self, file: &WorkloadFile) -> Section {
+        let row = |curve: &Curve| {
+            vec![
+                curve.condition.name().to_string(),
+                rounded(curve.within_targets),
+                rounded(curve.capacity),
+                curve.bottleneck.unwrap_or("-").to_string(),
+            ]
+        };
+        let mut rows: Vec<Vec<String>> = self.curves.iter().filter(|curve| !curve.points.is_empty()).map(row).collect();
+        if let Some(capacity) = self.disk_capacity {
+            let within = rounded(capacity * file.targets.disk_utilisation);
+            rows.push(vec!["compaction and reads".to_string(), within, rounded(capacity), "disk".to_string()]);
+        }
+        let pause = format!(
+            "A load recovers from a pause if it is served again {} s after one node stood still for {} s, with clients that retry up to {}.",
+            RECOVERY_MICROS / 1_000_000,
+            PAUSE_MICROS / 1_000_000,
+            plural(retries(file) as usize, "time")
+        );
+        let targets = "A load is within the targets if 99% of it is served, with the target's p99 when healthy and with a node down.";
+        Section {
+            heading: "Operations per second",
+            columns: vec!["condition", "#within targets", "#peak goodput", "saturated"],
+            rows,
+            notes: vec![targets.to_string(), pause],
+            ..Section::default()
+        }
+    }
+
+    fn plots(&self) -> Section {
+        let line = |curve: &Curve, value: &dyn Fn(&Point) -> Option<f64>| -> Vec<(f64, f64)> {
+            curve.points.iter().filter_map(|point| Some((point.offered, value(point)?))).collect()
+        };
+        let lines = |value: &dyn Fn(&Point) -> Option<f64>| {
+            let lines = self.curves.iter().map(|curve| (curve.condition.name().to_string(), line(curve, value)));
+            lines.filter(|(_, points)| !points.is_empty()).collect()
+        };
+        let p99 = |point: &Point| {
+            point.p99_micros.filter(|_| point.is_served && !point.is_p99_a_bound).map(|micros| micros as f64 / 1e3)
+        };
+        let resources = Meters::RESOURCES.iter().enumerate().map(|(resource, name)| {
+            (name.to_string(), line(&self.curves[0], &|point| Some(100.0 * point.utilisation[resource])))
+        });
+        let plots = vec![
+            Plot {
+                title: "Goodput".to_string(),
+                axes: (OFFERED, "served per second"),
+                lines: lines(&|point| Some(point.goodput)),
+            },
+            Plot {
+                title: "p99 latency of the loads that are served".to_string(),
+                axes: (OFFERED, "p99 (ms)"),
+                lines: lines(&p99),
+            },
+            Plot {
+                title: "The busiest node of the healthy cluster".to_string(),
+                axes: (OFFERED, "busy (%)"),
+                lines: resources.collect(),
+            },
+        ];
+        Section { heading: "Against offered load", plots, is_detail: true, ..Section::default() }
+    }
+
+    fn points(&self) -> Section {
+        let mut rows = Vec::new();
+        for curve in &self.curves {
+            for point in &curve.points {
+                let bound = if point.is_p99_a_bound { "≤ " } else { "" };
+                let p99 = point.p99_micros.map_or("-".to_string(), |micros| format!("{bound}{}", duration(micros)));
+                let first = [
+                    curve.condition.name().to_string(),
+                    rounded(point.offered),
+                    rounded(point.goodput),
+                    percent(point.failed_share),
+                    p99,
+                ];
+                rows.push(first.into_iter().chain(point.utilisation.map(percent)).collect());
+            }
+        }
+        Section {
+            heading: "Every measurement",
+            columns: vec!["condition", "#offered", "#goodput", "#failed", "#p99", "#link", "#disk", "#CPU"],
+            rows,
+            is_detail: true,
+            ..Section::default()
+        }
+    }
+
+    fn uncertainty(&self, file: &WorkloadFile) -> Section {
+        let mut notes = [
+            "The error against real nodes has not been measured. CPU figures are only as good as machines.costs, which \
+             `storm calibrate` measures; the defaults describe no real machine.",
+            "Loads are measured in steps of up to a fifth of the capacity, once each, so a limit may be up to a step higher.",
+            "The simulated data fits in memory. Compaction and reads from the disk come from the model of `storm report \
+             amplification`, and add no latency or CPU time here.",
+        ]
+        .map(String::from)
+        .to_vec();
+        if self.scale > 1 {
+            notes.push(format!(
+                "Goodput is simulated on machines {} times slower, and scaled up. The p99 of a served load comes from a short run at \
+                 full speed, except where it is marked as a bound.",
+                self.scale
+            ));
+        }
+        if file.targets.tolerates.iter().any(|(domain, count)| *domain != crate::file::Domain::Node || *count > 1) {
+            notes.push(format!("Only one node fails here. The loss of {} may leave less.", file.tolerated()));
+        }
+        let rebuild =
+            self.curves.iter().filter(|curve| curve.condition == Condition::Rebuild).flat_map(|curve| &curve.points);
+        if let Some(share) = rebuild.map(|point| point.rebuilding_share).reduce(f64::min).filter(|share| *share < 0.8) {
+            notes.push(format!(
+                "At some loads the rebuild lasted for only {} of the measurement, so a long one may cost more.",
+                percent(share)
+            ));
+        }
+        if self.unmeasured > 0 {
+            notes.insert(0, "The time limit left out some runs, so the limits may be wrong.".to_string());
+        }
+        Section { heading: "Uncertainty", notes, ..Section::default() }
+    }
+}

@@ -1,0 +1,56 @@
+//! The recommendation follows the disk's limits,
+//! and the costs follow the reads, the cache and the compression.
+
+use super::*;
+
+fn file(machines: &str, workload: &str, targets: &str) -> WorkloadFile {
+    let text = format!(
+        "cluster: {{ memtable_bytes: 1MiB, memory_bytes: 4MiB, compaction: 'leveled,base_bytes=4MiB,table_bytes=2MiB' }}\n\
+         machines: {{ {machines} }}\nworkload: {{ keys: 100k, value_bytes: 1kB, rate: 2k, {workload} }}\ntargets: {{ {targets} }}"
+    );
+    WorkloadFile::parse("w.yaml", &text).unwrap()
+}
+
+fn own(machines: &str, workload: &str) -> Choice {
+    own_choice(&file(machines, workload, ""), &Work::QUIET).unwrap().unwrap()
+}
+
+#[test]
+fn a_slower_disk_changes_the_recommendation_until_nothing_fits() {
+    let fast = report(&file("disk: 1GB/s", "", ""), &Work::QUIET).unwrap();
+    assert_eq!(fast.recommended, Some(0));
+    let slow = format!("disk: {}", fast.choices[0].bytes_per_second as u64);
+    let changed = report(&file(&slow, "", ""), &Work::QUIET).unwrap();
+    let chosen = &changed.choices[changed.recommended.unwrap()];
+    assert_eq!(changed.choices[0].misses, ["throughput"]);
+    assert!(chosen.utilisation.unwrap() <= 0.7 && chosen.peak_bytes > changed.choices[0].peak_bytes, "{chosen:?}");
+    let cramped = file(&slow, "", &format!("disk_space: {}", chosen.peak_bytes - 1));
+    let advice = report(&cramped, &Work::QUIET).unwrap().advice(&cramped, String::new());
+    assert!(
+        advice.finding == Finding::Misses
+            && advice.recommendation.starts_with("No strategy")
+            && advice.steps.is_empty()
+    );
+}
+
+#[test]
+fn reads_cost_iops_unless_they_are_cached() {
+    let uniform = own("iops: 100", "");
+    // Half of 2,000 requests are reads, which ask two of three nodes. The cache holds 3% of the data.
+    assert!((620.0..820.0).contains(&uniform.iops) && uniform.misses == ["IOPS"], "{uniform:?}");
+    assert_eq!(own("memory: 1GB", "").disk_reads_per_read, 0.0);
+}
+
+#[test]
+fn compression_shrinks_the_tables() {
+    let ratio = own("", "compressible: 50%").peak_bytes as f64 / own("", "").peak_bytes as f64;
+    assert!((0.45..0.65).contains(&ratio), "{ratio}");
+}
+
+#[test]
+fn a_node_reads_every_strategy_as_it_was_modelled() {
+    let own = cluster::config::parse_compaction("leveled,fanout=7,levels=5,table_bytes=1MB").unwrap();
+    for strategy in strategies(&own) {
+        assert_eq!(cluster::config::parse_compaction(&strategy_text(&strategy)), Ok(strategy));
+    }
+}

@@ -1,0 +1,150 @@
+//! Simulates one setting: its latency when healthy, its service after a tolerated loss, and the writes that a lost disk takes.
+//!
+//! ```text
+//!   0 s ── healthy ── 4 s ══ the tolerated nodes are down ══ 7 s ── 8 s ─ a node is cut off, and then loses its disk ─ 9 s
+//! ```
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use cluster::world::NodeId;
+use serde::Serialize;
+use stormglass_check::history::{Operation, OperationKind};
+use stormglass_runner::scenario::{PerKind, Scenario};
+
+use super::quorums::Quorums;
+use crate::file::{WorkloadFile, with_faults};
+
+const HEALTHY_MICROS: Range<u64> = 200_000..3_500_000;
+/// It ends a request timeout before the nodes return.
+const DEGRADED_MICROS: Range<u64> = 4_200_000..5_900_000;
+const DURATION_MICROS: u64 = 9_000_000;
+
+/// The highest rate that is simulated, in operations and in bytes of values.
+const RATE_MAX: f64 = 400.0;
+const BYTES_PER_SECOND_MAX: f64 = 4e6;
+const RATE_MIN: f64 = 20.0;
+const KEYS_MAX: u64 = 200;
+
+/// What the runs of a setting saw.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Samples {
+    pub(super) read_micros: Vec<u64>,
+    pub(super) write_micros: Vec<u64>,
+    /// Healthy requests that failed.
+    pub(super) failed: u64,
+    pub(super) degraded_micros: Vec<u64>,
+    pub(super) degraded_requests: u64,
+    pub(super) lost_writes: Option<u64>,
+    pub(super) runs: u64,
+}
+
+/// Latencies in microseconds. The bounds are the 95% confidence interval of the p99, by ranks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub struct Latency {
+    pub requests: usize,
+    pub p50_micros: u64,
+    pub p99_micros: u64,
+    pub p99_low_micros: u64,
+    pub p99_high_micros: u64,
+}
+
+impl Latency {
+    pub(crate) fn of(micros: &[u64]) -> Option<Self> {
+        let mut sorted = micros.to_vec();
+        sorted.sort_unstable();
+        let last = sorted.len().checked_sub(1)?;
+        let count = sorted.len() as f64;
+        let at = |rank: f64| sorted[(rank.ceil() as usize).saturating_sub(1).min(last)];
+        let spread = 1.96 * (count * 0.99 * 0.01).sqrt();
+        Some(Self {
+            requests: sorted.len(),
+            p50_micros: at(0.5 * count),
+            p99_micros: at(0.99 * count),
+            p99_low_micros: at(0.99 * count - spread),
+            p99_high_micros: at(0.99 * count + spread),
+        })
+    }
+}
+
+impl Samples {
+    pub(super) fn add(&mut self, other: Self) {
+        self.read_micros.extend(other.read_micros);
+        self.write_micros.extend(other.write_micros);
+        self.degraded_micros.extend(other.degraded_micros);
+        self.failed += other.failed;
+        self.degraded_requests += other.degraded_requests;
+        self.lost_writes = other.lost_writes.map(|lost| lost + self.lost_writes.unwrap_or(0));
+        self.runs += other.runs;
+    }
+}
+
+pub(super) fn rate(file: &WorkloadFile) -> u64 {
+    file.rate.min(RATE_MAX).min(BYTES_PER_SECOND_MAX / file.value_bytes()).max(RATE_MIN) as u64
+}
+
+/// The nodes of the widest tolerated loss.
+pub(super) fn victims(file: &WorkloadFile) -> Vec<NodeId> {
+    let scenario = &file.scenario;
+    let losses = file.targets.tolerates.iter().map(|&(domain, count)| {
+        let domains: BTreeSet<String> = scenario.cluster.nodes().map(|node| domain.of(scenario, node)).collect();
+        let lost: Vec<String> = domains.into_iter().take(count).collect();
+        scenario.cluster.nodes().filter(|node| lost.contains(&domain.of(scenario, *node))).collect::<Vec<_>>()
+    });
+    losses.max_by_key(Vec::len).unwrap_or_default()
+}
+
+/// The metadata group needs three nodes to outlive a disk.
+fn loses_a_disk(file: &WorkloadFile, quorums: Quorums) -> bool {
+    file.nodes() >= 3 && quorums.replication > 1
+}
+
+pub(super) fn scenario(file: &WorkloadFile, quorums: Quorums) -> Result<Scenario, String> {
+    let mut scenario = file.with_few_keys(KEYS_MAX);
+    quorums.apply(&mut scenario);
+    scenario.load.retries = 0;
+    scenario.workload.client_count = 4 * u32::from(scenario.cluster.node_count);
+    scenario.workload.duration_micros = DURATION_MICROS;
+    scenario.workload.operations_per_second = rate(file);
+    // Both percentiles need samples, however rare one kind is.
+    scenario.workload.mix = PerKind { read: 50, write: 50, delete: 0 };
+    let crash = |node: &NodeId| format!("{{ at: 4s, crash: {{ node: {node}, down: 3s }} }}");
+    let mut faults: Vec<String> = victims(file).iter().map(crash).collect();
+    if loses_a_disk(file, quorums) {
+        faults.push("{ at: 8s, for: 300ms, isolate: { node: n1 } }".to_string());
+        faults.push("{ at: 8300ms, wipe: { node: n1, down: 300ms } }".to_string());
+    }
+    with_faults(&scenario, &faults)
+}
+
+pub(super) fn run(file: &WorkloadFile, quorums: Quorums, seed: u64) -> Result<Samples, String> {
+    let measured = scenario(file, quorums)?.measure(seed);
+    let operations = &measured.seen.history.operations;
+    if operations.is_empty() {
+        return Err(format!("the simulation of {quorums} ended early: {}", measured.seen.unsettled.join("; ")));
+    }
+    let victims: Vec<String> = victims(file).iter().map(ToString::to_string).collect();
+    let lost_writes = loses_a_disk(file, quorums).then_some(measured.ever_lost_writes.anomalies.len() as u64);
+    let mut samples = Samples { lost_writes, runs: 1, ..Samples::default() };
+    for operation in operations {
+        let is_read = operation.kind == OperationKind::Read && !measured.declined.contains(&operation.id);
+        if HEALTHY_MICROS.contains(&operation.invoked_micros) {
+            match latency_micros(operation) {
+                Some(micros) if is_read => samples.read_micros.push(micros),
+                Some(micros) => samples.write_micros.push(micros),
+                None => samples.failed += 1,
+            }
+        } else if DEGRADED_MICROS.contains(&operation.invoked_micros)
+            && !victims.is_empty()
+            && !victims.contains(&operation.coordinator)
+        {
+            samples.degraded_requests += 1;
+            samples.degraded_micros.extend(latency_micros(operation));
+        }
+    }
+    Ok(samples)
+}
+
+fn latency_micros(operation: &Operation) -> Option<u64> {
+    operation.completed_micros.filter(|_| operation.outcome.is_ok()).map(|end| end - operation.invoked_micros)
+}

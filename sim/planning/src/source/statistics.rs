@@ -1,0 +1,194 @@
+//! Describes a running cluster's workload from two readings of its system tables.
+//!
+//! ```text
+//!   operations   the rate and the mix of one keyspace      engine, levels   the size of a write; the number of keys
+//!   keyspaces    its replication, levels and kind          cluster status   the nodes and their zones
+//! ```
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::Profile;
+use crate::file::{KEY_BYTES_DEFAULT, ROW_OVERHEAD_BYTES};
+
+/// The rows of `stormglass system TABLE --all --json`.
+#[derive(Debug, Clone, Default)]
+pub struct Reading {
+    pub operations: Vec<Value>,
+    pub engine: Vec<Value>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct Statistics {
+    pub before: Reading,
+    pub after: Reading,
+    pub seconds: f64,
+    pub levels: Vec<Value>,
+    pub keyspaces: Vec<Value>,
+    /// The output of `stormglass cluster status --json`.
+    pub status: Value,
+}
+
+const READS: [&str; 2] = ["get", "get_cells"];
+const WRITES: [&str; 4] = ["put", "conditional_put", "patch", "increment"];
+const DELETES: [&str; 2] = ["delete", "conditional_delete"];
+
+/// Requests that are no part of a workload. The items of a batch are counted by themselves.
+const OVERHEAD: [&str; 5] = ["metadata", "system_table", "status", "get_batch", "put_batch"];
+
+fn number(row: &Value, field: &str) -> u64 {
+    row[field].as_u64().unwrap_or(0)
+}
+
+impl Statistics {
+    /// A workload file for a keyspace; the default one has the empty name.
+    pub fn to_yaml(&self, keyspace: &str) -> Result<String, String> {
+        let settings = self.keyspaces.iter().find(|row| row["keyspace"] == keyspace);
+        let settings = settings.ok_or(format!("the cluster has no keyspace `{keyspace}`"))?;
+        let members = self.status["members"].as_object().ok_or("the cluster's status names no members")?;
+        let replication = number(settings, "replication").max(1);
+        let mut text = format!("cluster:\n  nodes: {}\n  replication: {replication}\n", members.len());
+        // A scenario numbers its nodes without gaps.
+        let zones: Vec<String> = (1..)
+            .zip(members.values())
+            .filter(|(_, member)| member["zone"].as_str().is_some_and(|zone| !zone.is_empty()))
+            .map(|(node, member)| format!("n{node}: {}", member["zone"]))
+            .collect();
+        if !zones.is_empty() {
+            text += &format!("  zones: {{ {} }}\n", zones.join(", "));
+        }
+        text += &self.profile(keyspace, replication, members.len())?.to_yaml();
+        if !keyspace.is_empty() {
+            text += &format!("  keyspace: {}\n", settings["keyspace"]);
+        }
+        let target = if settings["kind"] == "kv" { &settings["conflict"] } else { &settings["kind"] };
+        Ok(text
+            + &format!(
+                "  target: {target}\n  consistency: {{ read: {}, write: {} }}\n",
+                settings["read"], settings["write"]
+            ))
+    }
+
+    fn profile(&self, keyspace: &str, replication: u64, nodes: usize) -> Result<Profile, String> {
+        if self.before.engine.len() != nodes || self.after.engine.len() != nodes {
+            return Err(
+                "a node did not answer, so its requests cannot be counted; try again when all are up".to_string()
+            );
+        }
+        let mut requests = self.requests(keyspace)?;
+        let mut take = |names: &[&str]| names.iter().filter_map(|name| requests.remove(*name)).sum::<u64>() as f64;
+        let mix = [take(&READS), take(&WRITES), take(&DELETES)];
+        take(&OVERHEAD);
+        if mix == [0.0; 3] {
+            return Err(format!(
+                "the keyspace had no reads or writes of single keys in {:.0} s; measure for longer, or name another with --keyspace",
+                self.seconds
+            ));
+        }
+        let rate = (mix.iter().sum::<f64>() / self.seconds).round().max(1.0) as u64;
+        let mut profile = Profile { rate: Some(rate), keys: (self.rows() / replication).max(1), ..Profile::default() };
+        profile.notes.push(format!(
+            "Measured for {:.0} s. The number of keys and the size of values are estimates over all keyspaces. Statistics show \
+             no key sizes, skew or compressibility, and no limits of the machines.",
+            self.seconds
+        ));
+        requests.retain(|_, count| *count > 0);
+        if !requests.is_empty() {
+            let others: Vec<String> = requests.iter().map(|(name, count)| format!("{count} {name}")).collect();
+            profile.notes.push(format!("These requests are left out: {}.", others.join(", ")));
+        }
+        let profile = profile.with_mix(mix);
+        let written = |field: &str| {
+            let sum = |reading: &Reading| reading.engine.iter().map(|row| number(row, field)).sum::<u64>();
+            sum(&self.after).saturating_sub(sum(&self.before)) as f64
+        };
+        if mix[1] == 0.0 || written("operations_committed") == 0.0 {
+            return Ok(profile);
+        }
+        // A delete stores a row without a value.
+        let row_bytes = written("user_bytes_written") / written("operations_committed");
+        let value_bytes = (row_bytes - (KEY_BYTES_DEFAULT + ROW_OVERHEAD_BYTES) as f64).max(0.0);
+        profile.with_value_bytes(value_bytes * (mix[1] + mix[2]) / mix[1])
+    }
+
+    /// The requests between the readings, by operation.
+    fn requests(&self, keyspace: &str) -> Result<BTreeMap<String, u64>, String> {
+        let totals = |reading: &Reading| {
+            let mut totals = BTreeMap::<String, u64>::new();
+            for row in reading.operations.iter().filter(|row| row["keyspace"] == keyspace) {
+                let total = totals.entry(row["operation"].as_str().unwrap_or_default().to_string()).or_default();
+                *total += number(row, "ok") + number(row, "not_applied") + number(row, "unknown");
+            }
+            totals
+        };
+        let mut requests = totals(&self.after);
+        for (operation, before) in totals(&self.before) {
+            let count = requests.entry(operation).or_default();
+            *count = count.checked_sub(before).ok_or("a node restarted during the measurement; try again")?;
+        }
+        Ok(requests)
+    }
+
+    /// The rows of all nodes. A node has at least those of its largest sorted run, or of its memtables.
+    fn rows(&self) -> u64 {
+        let of_node = |engine: &Value| {
+            let levels = self.levels.iter().filter(|level| level["node"] == engine["node"]);
+            let runs = levels.map(|level| {
+                number(level, "entries").saturating_sub(number(level, "tombstones")) / number(level, "runs").max(1)
+            });
+            runs.fold(number(engine, "memtable_keys"), u64::max)
+        };
+        self.after.engine.iter().map(of_node).sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::file::WorkloadFile;
+
+    fn reading(gets: u64, puts: u64) -> Reading {
+        let row = |operation: &str, ok: u64| json!({ "keyspace": "orders", "operation": operation, "ok": ok });
+        let row_bytes = 500 + KEY_BYTES_DEFAULT + ROW_OVERHEAD_BYTES;
+        let engine =
+            |node: &str| json!({ "node": node, "operations_committed": puts, "user_bytes_written": puts * row_bytes });
+        Reading {
+            operations: vec![row("get", gets), row("put", puts), row("scan", puts / 100)],
+            engine: vec![engine("n1"), engine("n4")],
+        }
+    }
+
+    fn statistics() -> Statistics {
+        let level = |node: &str| json!({ "node": node, "entries": 9_000, "tombstones": 1_000, "runs": 1 });
+        let settings = json!({ "keyspace": "orders", "kind": "kv", "conflict": "lww", "replication": 2, "read": "one", "write": "all" });
+        Statistics {
+            before: reading(100, 100),
+            after: reading(3_100, 1_100),
+            seconds: 10.0,
+            levels: vec![level("n1"), level("n4")],
+            keyspaces: vec![settings],
+            status: json!({ "members": { "n1": { "zone": "eu/a" }, "n4": { "zone": "eu/b" } } }),
+        }
+    }
+
+    #[test]
+    fn two_readings_give_a_valid_workload_file() {
+        let text = statistics().to_yaml("orders").unwrap();
+        let file = WorkloadFile::parse("x.yaml", &text).unwrap();
+        assert_eq!((file.rate, file.keys, file.value_bytes(), file.shares()), (400.0, 8_000, 500.0, [0.75, 0.25, 0.0]));
+        assert_eq!((file.keyspace.as_str(), file.scenario.zones.len()), ("orders", 2));
+        assert!(text.contains("left out: 10 scan"), "{text}");
+    }
+
+    #[test]
+    fn readings_that_show_no_workload_are_refused() {
+        let error = |after: Reading| Statistics { after, ..statistics() }.to_yaml("orders").unwrap_err();
+        assert!(error(reading(100, 100)).contains("no reads or writes"));
+        assert!(error(reading(5, 5)).contains("restarted"));
+        assert!(error(Reading::default()).contains("did not answer"));
+        assert!(statistics().to_yaml("carts").unwrap_err().contains("no keyspace `carts`"));
+    }
+}

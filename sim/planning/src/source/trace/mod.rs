@@ -1,0 +1,161 @@
+//! Summarises a CSV trace of operations in one pass, with memory for its distinct keys only.
+//!
+//! ```text
+//!   time,operation,key,value_bytes      the header may follow a title; `time` and `value_bytes` are optional
+//!   0.013,put,user:17,240               rows may be in any order
+//! ```
+
+mod cells;
+mod header;
+#[cfg(test)]
+mod tests;
+
+use std::io::Read;
+use std::ops::RangeInclusive;
+
+use hashbrown::HashTable;
+use xxhash_rust::xxh3::xxh3_64;
+
+use self::cells::Kind;
+use self::header::Header;
+use super::{Profile, Progress};
+use crate::skew;
+
+/// About 600 MB of counters.
+const KEYS_MAX: usize = 20_000_000;
+
+/// No row is this long. The limit ends a file without line breaks, or with an unclosed quote.
+const ROW_BYTES_MAX: u64 = 16 << 20;
+
+#[derive(Default)]
+struct Tally {
+    kinds: [u64; 3],
+    scans: u64,
+    /// The hash of each key, and its requests.
+    keys: HashTable<(u64, u64)>,
+    /// Pairs of requests for the same key.
+    collisions: u128,
+    key_bytes: u64,
+    value_bytes: u128,
+    sized_writes: u64,
+    seconds: Option<RangeInclusive<f64>>,
+}
+
+/// `head` is the beginning of the file, and `rest` what follows it.
+pub(super) fn read(head: &[u8], rest: impl Read, progress: Progress<'_>) -> Result<Profile, String> {
+    let header = Header::find(head)?;
+    let mut reader =
+        header::dialect(header.delimiter).from_reader(head[header.offset..].chain(rest).take(ROW_BYTES_MAX));
+    let mut row = csv::ByteRecord::new();
+    let mut tally = Tally::default();
+    for number in 0_u64.. {
+        let has_row = reader.read_byte_record(&mut row).map_err(|error| format!("cannot be read: {error}"))?;
+        // Blank lines before a row count towards its start, but not towards its end.
+        let line = header.line - 1 + (reader.position().line() - u64::from(!header.ends_with_return)).max(number + 1);
+        if reader.get_ref().limit() == 0 {
+            return Err(format!("a row is longer than {ROW_BYTES_MAX} bytes; a closing quote may be missing"));
+        }
+        if !has_row {
+            break;
+        }
+        reader.get_mut().set_limit(ROW_BYTES_MAX);
+        if !header.skips(&row) {
+            tally.add(&header, &row).map_err(|why| format!("line {line}: {why}"))?;
+        }
+        if number.is_multiple_of(1 << 16) {
+            progress(reader.position().byte());
+        }
+    }
+    tally.profile(&header)
+}
+
+impl Tally {
+    fn add(&mut self, header: &Header, row: &csv::ByteRecord) -> Result<(), String> {
+        if row.iter().skip(header.names.len()).any(|cell| !cell.trim_ascii().is_empty()) {
+            return Err(format!(
+                "the row has {} fields, but the header has {}; quote a field that contains the delimiter",
+                row.len(),
+                header.names.len()
+            ));
+        }
+        let cell = |column: usize| row.get(column).unwrap_or_default().trim_ascii();
+        let text = |column: usize| String::from_utf8_lossy(cell(column));
+        let kind = cells::kind(text(header.operation).trim())?;
+        self.add_key(cell(header.key))?;
+        self.scans += u64::from(kind == Kind::Scan);
+        self.kinds[kind.position()] += 1;
+        if let Some((column, unit)) = header.time {
+            let at = cells::seconds(text(column).trim(), unit, header.delimiter)?;
+            let seen = self.seconds.take().unwrap_or(at..=at);
+            self.seconds = Some(seen.start().min(at)..=seen.end().max(at));
+        }
+        if let Some(column) = header.size.filter(|_| kind == Kind::Write)
+            && let Some(bytes) = cells::bytes(text(column).trim(), header.delimiter)?
+        {
+            self.value_bytes += u128::from(bytes);
+            self.sized_writes += 1;
+        }
+        Ok(())
+    }
+
+    fn add_key(&mut self, key: &[u8]) -> Result<(), String> {
+        if key.is_empty() {
+            return Err("the key is empty".to_string());
+        }
+        if key.contains(&b'\n') {
+            return Err("the key spans several lines; a closing quote may be missing".to_string());
+        }
+        let hash = xxh3_64(key);
+        let entry = self.keys.entry(hash, |(other, _)| *other == hash, |(other, _)| *other);
+        let (_, requests) = entry.or_insert((hash, 0)).into_mut();
+        self.collisions += u128::from(*requests);
+        *requests += 1;
+        self.key_bytes += key.len() as u64;
+        if self.keys.len() > KEYS_MAX {
+            return Err(format!(
+                "the trace has over {KEYS_MAX} distinct keys; use a part of it, and set `workload.keys`"
+            ));
+        }
+        Ok(())
+    }
+
+    fn profile(self, header: &Header) -> Result<Profile, String> {
+        let operations = self.kinds.iter().sum::<u64>() as f64;
+        if operations == 0.0 {
+            return Err("the trace has a header, but no operations".to_string());
+        }
+        let keys = self.keys.len() as u64;
+        let pairs = (operations * (operations - 1.0) / 2.0).max(1.0);
+        let mut profile = Profile {
+            rate: self.seconds.map(|seconds| rate(operations, &seconds)).transpose()?,
+            keys,
+            zipf_exponent: skew::exponent_for(keys, self.collisions as f64 / pairs),
+            key_bytes: Some((self.key_bytes as f64 / operations).round() as u64),
+            ..Profile::default()
+        };
+        profile.notes.push(format!(
+            "The figures are means over the trace's {} operations. It names {} keys; set the count if the data has more.",
+            reports::count(operations as u64),
+            reports::count(keys)
+        ));
+        if self.scans > 0 {
+            profile.notes.push("A scan counts as a read of one key, which understates its cost.".to_string());
+        }
+        if !header.unused().is_empty() {
+            profile.notes.push(format!("These columns are not used: {}.", header.unused().join(", ")));
+        }
+        let profile = profile.with_mix(self.kinds.map(|count| count as f64));
+        if self.sized_writes == 0 {
+            return Ok(profile);
+        }
+        profile.with_value_bytes(self.value_bytes as f64 / self.sized_writes as f64)
+    }
+}
+
+fn rate(operations: f64, seconds: &RangeInclusive<f64>) -> Result<u64, String> {
+    let span = seconds.end() - seconds.start();
+    if span <= 0.0 {
+        return Err("all operations have the same time, so the trace has no rate; remove that column".to_string());
+    }
+    Ok((((operations - 1.0) / span).round() as u64).max(1))
+}

@@ -1,0 +1,25 @@
+# storm report cap sim/workloads/orders.yaml; `amplification` and `capacity` take the same file.
+name: the orders of a shop
+cluster:
+  nodes: 3
+  zones: { n1: eu/a, n2: eu/b, n3: eu/c }
+network: { latency: { median: 500us, p99: 2ms } }
+disk: { latency: { median: 500us, p99: 2ms } }
+machines:
+  link: 125MB/s
+  disk: 125MB/s
+  iops: 6000
+  memory: 16GiB
+  cores: 4
+  costs: { poll: 2us, message: 10us, kilobyte: 2us, engine_call: 5us }   # an example: see `storm calibrate`
+workload:
+  keyspace: orders
+  rate: 20k/s
+  keys: { count: 50M, distribution: zipf }
+  mix: { read: 60, write: 38, delete: 2 }
+  value_bytes: 1kB
+  compressible: 30%
+targets:
+  p99: 15ms
+  tolerates: { zones: 1 }
+  disk_space: 200GB
