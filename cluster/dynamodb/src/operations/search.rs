@@ -197,6 +197,8 @@ impl<'r> Search<'r> {
         self.check_projected(view)?;
         let mut found = Found { fetches: self.fetches(view), ..Found::default() };
         let mut last = None;
+        // Deleted items fill pages too, so a small limit would need a request for every few of them.
+        let mut page_rows_min = 1;
         let is_cut = 'pages: loop {
             ranges.retain(|bounds| !bounds.is_empty());
             let Some(bounds) = ranges.front_mut() else { break false };
@@ -206,7 +208,7 @@ impl<'r> Search<'r> {
                 from: bounds.from.clone(),
                 until: bounds.until.clone(),
                 is_descending: self.is_descending,
-                limit: (self.limit - found.scanned).min(MAX_SCAN_ROWS),
+                limit: (self.limit - found.scanned).clamp(page_rows_min, MAX_SCAN_ROWS),
                 is_consistent: self.is_consistent,
             };
             let page = match call.store.page(&range).await {
@@ -214,6 +216,9 @@ impl<'r> Search<'r> {
                 Err(error) if error.is_transient() && last.is_some() => break true,
                 Err(error) => return Err(explain(call, view, &range, error).await),
             };
+            if page.rows.is_empty() && page.next.is_some() {
+                page_rows_min = (4 * range.limit).min(MAX_SCAN_ROWS);
+            }
             for (_, stored, _) in page.rows {
                 let item = last.insert(decode(&stored)?);
                 if view.index.is_none_or(|index| index.key.covers(item))
