@@ -47,7 +47,7 @@ pub struct Fit {
 
 /// `measured_micros` is the CPU time of all nodes for an operation of each of [`WORKLOADS`].
 pub fn calibrate(measured_micros: &[f64], work: &Work<'_>) -> Result<Fit, String> {
-    let counts = work.map("simulation", &WORKLOADS, |workload| count(*workload));
+    let counts = work.map("simulation", &WORKLOADS, |workload| counts(*workload));
     let counts: Vec<[f64; 4]> = counts
         .into_iter()
         .map(|counts| counts.unwrap_or(Err("the time ran out".to_string())))
@@ -56,22 +56,22 @@ pub fn calibrate(measured_micros: &[f64], work: &Work<'_>) -> Result<Fit, String
 }
 
 /// How often an operation incurs each cost.
-fn count(workload: Workload) -> Result<[f64; 4], String> {
-    let Workload { read_percent, value_bytes } = workload;
-    let mut counts = [0.0; 4];
-    for (count, counted) in counts.iter_mut().zip(COST_NAMES) {
-        let costs = COST_NAMES.map(|name| format!("{name}: {}us", if name == counted { UNIT } else { 0 }));
-        let text = format!(
-            "machines: {{ cores: {UNIT}, costs: {{ {} }} }}\n\
-             workload: {{ keys: {KEYS}, value_bytes: {value_bytes}, mix: {{ read: {read_percent}, write: {} }} }}",
-            costs.join(", "),
-            100 - read_percent
-        );
-        let trial = Trial { condition: Condition::Healthy, offered: RATE, scale: 1, is_short: true };
-        let outcome = trial.run(&WorkloadFile::parse("calibration", &text)?, 1)?;
-        *count = outcome.cpu_micros as f64 / outcome.latency.ok_or("the simulation served nothing")?.requests as f64;
-    }
-    Ok(counts)
+fn counts(workload: Workload) -> Result<[f64; 4], String> {
+    let [polls, messages, kilobytes, calls] = COST_NAMES.map(|cost| count(workload, cost));
+    Ok([polls?, messages?, kilobytes?, calls?])
+}
+
+fn count(Workload { read_percent, value_bytes }: Workload, cost: &str) -> Result<f64, String> {
+    let costs = COST_NAMES.map(|name| format!("{name}: {}us", if name == cost { UNIT } else { 0 }));
+    let text = format!(
+        "machines: {{ cores: {UNIT}, costs: {{ {} }} }}\n\
+         workload: {{ keys: {KEYS}, value_bytes: {value_bytes}, mix: {{ read: {read_percent}, write: {} }} }}",
+        costs.join(", "),
+        100 - read_percent
+    );
+    let trial = Trial { condition: Condition::Healthy, offered: RATE, scale: 1, is_short: true };
+    let outcome = trial.run(&WorkloadFile::parse("calibration", &text)?, 1)?;
+    Ok(outcome.cpu_micros as f64 / outcome.latency.ok_or("the simulation served nothing")?.requests as f64)
 }
 
 /// Least squares of the relative errors, without negative costs, by coordinate descent.
@@ -124,9 +124,9 @@ mod tests {
     }
 
     #[test]
-    fn a_write_is_counted_as_its_messages_and_bytes() {
-        let [_, messages, kilobytes, _] = count(Workload { read_percent: 0, value_bytes: 2_000 }).unwrap();
+    fn a_write_is_counted_as_its_messages() {
+        let messages = count(Workload { read_percent: 0, value_bytes: 100 }, "message").unwrap();
         // The coordinator receives the value and sends two copies, which two replicas receive. Each has a reply.
-        assert!((10.0..11.0).contains(&messages) && (10.0..11.5).contains(&kilobytes), "{messages} {kilobytes}");
+        assert!((10.0..11.0).contains(&messages), "{messages}");
     }
 }

@@ -97,8 +97,13 @@ impl Report {
                 let commands: Vec<String> =
                     added.map(|node| format!("stormglass cluster add n{node} HOST:PORT")).collect();
                 let rest = if needed - file.nodes() > ADDED_NODES_MAX { ", and so on" } else { "" };
+                let first = if self.limited_by.is_none() {
+                    "Another compaction may suffice: see `storm report amplification`. If not, run"
+                } else {
+                    "Run"
+                };
                 let place = format!(
-                    "Run this report again with `nodes: {needed}`. Then start the new nodes, and add them{rest}:"
+                    "{first} this report again with `nodes: {needed}`. Then start the new nodes, and add them{rest}:"
                 );
                 vec![(place, commands.join("\n") + "\nstormglass cluster rebalance")]
             }
@@ -200,6 +205,7 @@ impl Report {
             "The error against real nodes has not been measured. CPU figures are only as good as machines.costs, which \
              `storm calibrate` measures; the defaults describe no real machine.",
             "Loads are measured in steps of up to a fifth of the capacity, once each, so a limit may be up to a step higher.",
+            "Under overload, reads may displace writes, so the peak goodput can have another mix than the workload.",
             "The simulated data fits in memory. Compaction and reads from the disk come from the model of `storm report \
              amplification`, and add no latency or CPU time here.",
         ]
@@ -208,11 +214,12 @@ impl Report {
         if self.scale > 1 {
             notes.push(format!(
                 "Goodput is simulated on machines {} times slower, and scaled up. The p99 of a served load comes from a short run at \
-                 full speed, except where it is marked as a bound.",
+                 full speed, except where it is marked as a bound. Slower machines also wait longer behind the pages of a \
+                 rebuild, which understates that limit.",
                 self.scale
             ));
         }
-        if file.targets.tolerates.iter().any(|(domain, count)| *domain != crate::file::Domain::Node || *count > 1) {
+        if crate::replication::victims(file).len() > 1 {
             notes.push(format!("Only one node fails here. The loss of {} may leave less.", file.tolerated()));
         }
         let rebuild =

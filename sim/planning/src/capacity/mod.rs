@@ -29,6 +29,9 @@ const RATE_MAX: f64 = 1e8;
 const FAILED_SHARE_MAX: f64 = 0.01;
 const GOODPUT_SHARE_MIN: f64 = 0.95;
 
+/// Replies come in bursts between the pages of a rebuild, so a window counts more or fewer of them.
+const REBUILD_GOODPUT_SHARE_MIN: f64 = 0.85;
+
 /// A resource that is less busy than this at the capacity is not what limits it.
 const SATURATED_MIN: f64 = 0.6;
 
@@ -197,12 +200,13 @@ fn trials(file: &WorkloadFile, capacity: f64) -> Vec<Trial> {
 }
 
 fn point(trial: Trial, outcome: &Outcome, requests_per_operation: f64) -> Point {
+    let share_min = if trial.condition == Condition::Rebuild { REBUILD_GOODPUT_SHARE_MIN } else { GOODPUT_SHARE_MIN };
     Point {
         offered: trial.offered,
         goodput: outcome.served_per_second / requests_per_operation,
         failed_share: outcome.failed_share,
         is_served: outcome.failed_share <= FAILED_SHARE_MAX
-            && outcome.served_per_second >= GOODPUT_SHARE_MIN * outcome.sent_per_second,
+            && outcome.served_per_second >= share_min * outcome.sent_per_second,
         p99_micros: outcome.latency.map(|latency| latency.p99_micros),
         is_p99_a_bound: trial.scale > 1,
         utilisation: outcome.utilisation,

@@ -19,8 +19,9 @@ use stormglass_tools::amplify::real::Measures;
 use stormglass_tools::amplify::sustained::{Sustained, measure_compressed, sustained};
 use stormglass_tools::amplify::{Distribution, Habits, Load, Workload};
 
-use crate::file::{ROW_OVERHEAD_BYTES, WorkloadFile};
+use crate::file::WorkloadFile;
 use crate::skew;
+use crate::source::ROW_OVERHEAD_BYTES;
 use crate::work::Work;
 
 /// A record's header in the write-ahead log.

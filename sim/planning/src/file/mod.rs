@@ -25,11 +25,6 @@ pub use self::targets::{Domain, Targets};
 use crate::skew;
 use crate::source::{Format, Opened, Profile, Progress};
 
-pub const KEY_BYTES_DEFAULT: u64 = 16;
-
-/// What a node stores with each key and value: the keyspace, the partition and the version.
-pub const ROW_OVERHEAD_BYTES: u64 = 22;
-
 #[derive(Debug, Clone)]
 pub struct WorkloadFile {
     /// The cluster, the machines and the requests. Its rate, duration and keys are placeholders, which each simulation replaces.

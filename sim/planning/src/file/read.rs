@@ -7,8 +7,8 @@ use stormglass_harness::file;
 use stormglass_harness::yaml::{self, Checker, FieldPath, Flaw, Node, Note, Text, load, nearest, units, word};
 use stormglass_runner::scenario::{Scenario, WorkloadKind};
 
-use super::{KEY_BYTES_DEFAULT, Targets, WorkloadFile};
-use crate::source::Profile;
+use super::{Targets, WorkloadFile};
+use crate::source::{KEY_BYTES_DEFAULT, Profile};
 
 const KEYS_MAX: u64 = 1_000_000_000_000;
 const RATE_MAX: u64 = 100_000_000;

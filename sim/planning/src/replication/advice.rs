@@ -182,6 +182,7 @@ impl Report {
         let mut notes = vec![
             format!(
                 "Latencies are simulated at {} requests a second, half of them writes, from the file's network and disk latencies. \
+                 Each client is next to its coordinator, so add the round trip of yours. \
                  `storm report capacity` shows what load adds.",
                 runs::rate(file)
             ),

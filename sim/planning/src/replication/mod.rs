@@ -19,6 +19,7 @@ use serde::Serialize;
 pub use self::quorums::{Guarantees, Quorums};
 pub use self::runs::Latency;
 use self::runs::Samples;
+pub(crate) use self::runs::victims;
 pub use self::staleness::Point;
 use self::staleness::Trial;
 use crate::file::WorkloadFile;

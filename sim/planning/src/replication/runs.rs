@@ -84,7 +84,7 @@ pub(super) fn rate(file: &WorkloadFile) -> u64 {
 }
 
 /// The nodes of the widest tolerated loss.
-pub(super) fn victims(file: &WorkloadFile) -> Vec<NodeId> {
+pub(crate) fn victims(file: &WorkloadFile) -> Vec<NodeId> {
     let scenario = &file.scenario;
     let losses = file.targets.tolerates.iter().map(|&(domain, count)| {
         let domains: BTreeSet<String> = scenario.cluster.nodes().map(|node| domain.of(scenario, node)).collect();

@@ -23,6 +23,7 @@ const WRITES_PER_RUN: u64 = 300;
 const READS_PER_WRITE: u64 = 6;
 const CLIENTS_PER_NODE: u64 = 16;
 const POINTS: u64 = 12;
+const POINT_READS_MIN: u64 = 40;
 const GAP_MICROS: RangeInclusive<u64> = 10_000..=200_000;
 /// Larger values would cost memory, and the curve is mostly one of latencies.
 const VALUE_BYTES_MAX: f64 = 16_384.0;
@@ -78,13 +79,13 @@ pub(super) fn run(file: &WorkloadFile, quorums: Quorums, write_micros: u64, seed
         };
         operations.push(write);
         for read in 0..READS_PER_WRITE {
-            let age = if read % 2 == 0 && *target.end() > 0 {
-                rng.within(*target.start()..*target.end() + 1)
+            let delay = if read % 2 == 0 && *target.end() > 0 {
+                write_micros + rng.within(*target.start()..*target.end() + 1)
             } else {
-                // Denser where the curve is steep.
-                horizon * rng.below(1_000).pow(2) / 1_000_000
+                // Denser where the curve is steep, and early enough that fast writes have young reads too.
+                write_micros / 2 + rng.below(write_micros + 1) + horizon * rng.below(1_000).pow(2) / 1_000_000
             };
-            let at_micros = write.at_micros + write_micros + age;
+            let at_micros = write.at_micros + delay;
             operations.push(ListedOperation { at_micros, kind: OperationKind::Read, value_bytes: 0, ..write });
         }
     }
@@ -136,7 +137,10 @@ fn point(trials: &[Trial], ages: &RangeInclusive<u64>) -> Option<Point> {
 
 pub(super) fn curve(file: &WorkloadFile, trials: &[Trial]) -> Vec<Point> {
     let edge = |step: u64| horizon_micros(file) * step * step / (POINTS * POINTS);
-    (0..POINTS).filter_map(|step| point(trials, &(edge(step)..=edge(step + 1) - 1))).collect()
+    (0..POINTS)
+        .filter_map(|step| point(trials, &(edge(step)..=edge(step + 1) - 1)))
+        .filter(|point| point.reads >= POINT_READS_MIN)
+        .collect()
 }
 
 /// `None` if the target allows no stale read.

@@ -58,7 +58,6 @@ fn the_staleness_curve_agrees_with_the_wars_model() {
         let mut error_sum = 0.0;
         for point in &curve {
             let expected = wars(3, (reads.into(), writes.into()), point.age_micros as f64, &mut rng);
-            println!("{quorums} {point:?}: the model has {expected}");
             // Three and a half standard errors, because there are 36 points.
             let margin = 0.01 + 3.5 * (expected * (1.0 - expected) / point.reads as f64).sqrt();
             assert!(
@@ -71,10 +70,10 @@ fn the_staleness_curve_agrees_with_the_wars_model() {
     }
 }
 
-fn report_for(targets: &str) -> (WorkloadFile, Report) {
+fn report_for(target: &str, targets: &str) -> (WorkloadFile, Report) {
     let text = format!(
         "cluster: {{ zones: {{ n1: eu, n2: us, n3: asia }} }}\nnetwork: {{ between_data_centres: 30ms }}\n\
-         workload: {{ keys: 1M, rate: 40 }}\ntargets: {{ {targets} }}"
+         workload: {{ keys: 1M, rate: 40, target: {target} }}\ntargets: {{ {targets} }}"
     );
     let file = WorkloadFile::parse("w.yaml", &text).unwrap();
     let report = report(&file, 1, 1, &Work::QUIET).unwrap();
@@ -83,7 +82,7 @@ fn report_for(targets: &str) -> (WorkloadFile, Report) {
 
 #[test]
 fn a_distant_quorum_gives_way_to_the_staleness_and_loss_that_the_targets_allow() {
-    let (file, report) = report_for("p99: 20ms, staleness: { after: 100ms, share: 2% }, loss: recent");
+    let (file, report) = report_for("lww", "p99: 20ms, staleness: { after: 100ms, share: 2% }, loss: recent");
     let chosen = &report.choices[report.recommended.unwrap()];
     assert_eq!(chosen.quorums.to_string(), "3 one/one");
     assert_eq!(chosen.degraded_served_share, Some(1.0));
@@ -96,7 +95,7 @@ fn a_distant_quorum_gives_way_to_the_staleness_and_loss_that_the_targets_allow()
 
 #[test]
 fn targets_that_nothing_meets_get_no_recommendation() {
-    let (file, report) = report_for("p99: 20ms");
+    let (file, report) = report_for("linearizable", "p99: 20ms");
     let advice = report.advice(&file, String::new());
     assert!(advice.finding == Finding::Misses && advice.steps.is_empty());
     assert!(

@@ -16,6 +16,11 @@ use std::path::Path;
 
 use serde::Serialize;
 
+pub(crate) const KEY_BYTES_DEFAULT: u64 = 16;
+
+/// What a node stores with each key and value: the keyspace, the partition and the version.
+pub(crate) const ROW_OVERHEAD_BYTES: u64 = 22;
+
 /// So much of a file decides its format. It is also the limit of a properties file.
 const HEAD_BYTES: u64 = 64 << 10;
 

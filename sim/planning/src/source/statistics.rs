@@ -9,8 +9,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::Profile;
-use crate::file::{KEY_BYTES_DEFAULT, ROW_OVERHEAD_BYTES};
+use super::{KEY_BYTES_DEFAULT, Profile, ROW_OVERHEAD_BYTES};
 
 /// The rows of `stormglass system TABLE --all --json`.
 #[derive(Debug, Clone, Default)]

@@ -107,7 +107,8 @@ impl Header {
     pub(super) fn skips(&self, row: &csv::ByteRecord) -> bool {
         let operation = row.get(self.operation).unwrap_or_default();
         if super::cells::is_kind(operation) {
-            return self.key != 0 && row[0].starts_with(b"#");
+            // A spreadsheet's `#VALUE!` is no comment.
+            return self.key != 0 && row[0].starts_with(b"# ");
         }
         row.iter().all(|cell| cell.trim_ascii().is_empty() || cell == b"\x1a")
             || row[0].starts_with(b"#")

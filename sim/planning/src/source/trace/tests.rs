@@ -58,6 +58,7 @@ fn a_wrong_trace_is_refused_with_its_line_and_cause() {
         (TRACE.replace("delete", "flush"), "line 6: `flush` is not an operation"),
         (TRACE.replace("delete", "flush").replace('\n', "\r\n"), "line 6: `flush`"),
         (format!("title\n{}", TRACE.replace("0.25", "\n01/02/2026")), "line 5: `01/02/2026` is not a time"),
+        (TRACE.replace("0.25", "#VALUE!"), "line 3: `#VALUE!` is not a time"),
         (TRACE.replace("1000", "1.000"), "line 2: `1.000` is not a size"),
         (TRACE.replace("1000", "1,000"), "line 2: the row has 5 fields"),
         (TRACE.replace(",b,", ",\"b,"), "closing quote"),
