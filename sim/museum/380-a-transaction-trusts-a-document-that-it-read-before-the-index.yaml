@@ -5,7 +5,7 @@ mechanism: >-
   A transaction reads one document, a unique index is built, and the transaction gives that document's value to
   another. It does not look at an owner that is one of its own items.
 check: reference models
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/fixed/transactions-beside-keyspace-changes.yaml
 edits:
   - item: take
     replace: |-

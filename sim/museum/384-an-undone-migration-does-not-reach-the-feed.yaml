@@ -5,7 +5,7 @@ mechanism: >-
   A reader has copied rows that were converted only for that read. After the undo they need no backfill, so the copy
   keeps them.
 check: reference models
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/fixed/transactions-beside-keyspace-changes.yaml
 edits:
   - item: Backfill::reshape_page
     replace: |-
