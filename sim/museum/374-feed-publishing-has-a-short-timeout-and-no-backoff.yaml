@@ -66,6 +66,6 @@ edits:
       true
   - item: Publisher::append
     replace: |-
-      is_large(new)
+      supports(Feature::DirectSegments)
     with: |-
-      false
+      supports(Feature::DirectSegments) && new.changes.is_empty()
