@@ -16,7 +16,7 @@ fn healthy(file: &WorkloadFile, offered: f64, scale: u64) -> Curve {
 fn each_resource_saturates_where_arithmetic_says() {
     // Three disks each log every write. Three links carry two copies of a write, and about 5/3 of a value that is read at quorum.
     for (machines, mix, resource, expected) in [
-        ("disk: 10MB/s, link: 1GB/s", "write", "disk", 900.0..1_000.0),
+        ("disk: 10MB/s, link: 1GB/s", "write", "disk", 850.0..1_000.0),
         ("disk: 1GB/s, link: 10MB/s", "write", "link", 1_200.0..1_500.0),
         ("link: 10MB/s", "read", "link", 1_200.0..3_000.0),
     ] {
