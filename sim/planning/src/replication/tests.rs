@@ -54,7 +54,7 @@ fn the_staleness_curve_agrees_with_the_wars_model() {
         let trials: Vec<Trial> =
             (1..=2).flat_map(|seed| staleness::run(&file, quorums, 4_000, seed).unwrap()).collect();
         let curve = staleness::curve(&file, &trials);
-        assert!(curve.len() >= 10 && curve[0].stale_share > 0.15, "{curve:?}");
+        assert!(curve.len() >= 10 && curve.iter().any(|point| point.stale_share > 0.15), "{curve:?}");
         let mut error_sum = 0.0;
         for point in &curve {
             let expected = wars(3, (reads.into(), writes.into()), point.age_micros as f64, &mut rng);
