@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use stormglass_world::{Limit, probe};
 
-use super::state::State;
+use super::state::{Newest, State};
 use super::{Ballot, Effect, Ended, Proposer, Rejection, Update, Upkeep, Wanted, Written};
 use stormglass_model::documents::DocumentError;
 use stormglass_model::versioning::{Applied, Holder, ReadRow, Receipts, Status};
@@ -32,19 +32,6 @@ pub struct Decision {
     /// For the first requests, at least one; the rest wait for another ballot. `None` if it is unknown whether an earlier ballot applied
     /// the request.
     pub results: Vec<Option<Ended>>,
-}
-
-/// The newest row of the majority that promised a ballot.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct Newest<'r> {
-    pub row: Option<&'r ReadRow>,
-    pub is_chosen: bool,
-    /// If so, the batch begins by deleting the value.
-    pub has_expired: bool,
-    /// The same for the value of its intent, if that commits.
-    pub staged_has_expired: bool,
-    /// The keyspace's change feed in the ballot's epoch.
-    pub feed: Option<u32>,
 }
 
 /// A result whose version is not known yet.

@@ -17,6 +17,15 @@
 //! vote while an outstanding proposer has seen a different one. A value is chosen when a majority votes for it under one ballot of the
 //! current epoch. A read returns a chosen value immediately; otherwise it re-proposes the newest row.
 //!
+//! The modules:
+//!
+//! ```text
+//!   batch        folds the waiting requests of a key into one ballot, through the register's `state`
+//!   proposer     counts votes, and remembers what a request has proposed; `leadership` is a partition's promise
+//!   acceptor     what a replica may promise and accept
+//!   update       a request as a function of the register
+//! ```
+//!
 //! This package does no I/O, and is not a stable API. In the node, `replica/acceptor.rs` persists promises and rows, and
 //! `coordinator/caspaxos.rs` exchanges the messages.
 
@@ -38,9 +47,10 @@ mod update;
 use stormglass_model::versioning::{ReadRow, Stamp};
 
 pub use acceptor::{Acceptor, Promise, Refused};
-pub use batch::{BATCH_MAX, Decision, Newest, decide, is_observation};
+pub use batch::{BATCH_MAX, Decision, decide, is_observation};
 pub use leadership::Leadership;
 pub use proposer::{Ended, Proposer, Standing, Tally, Vote, Wanted};
+pub use state::Newest;
 pub use stormglass_api::{Condition, Requirement};
 pub use stormglass_api::{Current, Resolution, Upkeep};
 pub use update::{Effect, Rejection, Update, Written};

@@ -4,8 +4,21 @@
 //!   resolve a decided intent ─▶ delete an expired value ─▶ write, or stage an intent ─▶ the row to propose
 //! ```
 
-use super::{Ballot, Current, Ended, Newest, Resolution, Written};
+use super::{Ballot, Current, Ended, Resolution, Written};
 use stormglass_model::versioning::{Agreed, Cause, Holder, Intent, Outbox, ReadRow, Receipts, Row, Stamp, Tagged};
+
+/// The newest row of the majority that promised a ballot.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Newest<'r> {
+    pub row: Option<&'r ReadRow>,
+    pub is_chosen: bool,
+    /// If so, the batch begins by deleting the value.
+    pub has_expired: bool,
+    /// The same for the value of its intent, if that commits.
+    pub staged_has_expired: bool,
+    /// The keyspace's change feed in the ballot's epoch.
+    pub feed: Option<u32>,
+}
 
 #[derive(Debug, Clone)]
 pub(crate) struct State {
