@@ -26,7 +26,7 @@
 "command: AddReplacement": 8
 "command: AlterFamilies": 299
 "command: AlterKeyspace": 500
-"command: ArchiveTable": "only the seeds from 2000000000000000 on have tables"
+"command: ArchiveTable": 38
 "command: Balance": 1156
 "command: CaughtUp": 151
 "command: Compare": 1819
@@ -120,7 +120,7 @@
 "feed: a cursor has expired": 1568
 "feed: a full head becomes a segment": 2617
 "feed: a full outbox delays a write": 163
-"feed: a reader relies on another's read of a head": 500
+"feed: a reader relies on another's read of a head": 300
 "feed: a reader waits for an unpublished change": 1000
 "feed: an append is stored as a segment": 1664
 "feed: another publisher has appended first": 1061
@@ -264,7 +264,7 @@
 "release: a partition is deleted": 758
 "release: rows are offered to the new replicas": 194
 "repair: a comparison meets a newer epoch": 839
-"repair: a partition is empty on all replicas": 4000
+"repair: a partition is empty on all replicas": 5200
 "repair: a pass closes a GC watermark": 4789
 "repair: a replica is left out of a comparison": 790
 "repair: a replica misses a watermark step": 211
@@ -277,7 +277,7 @@
 "replica: a purged row is not taken back": 9
 "replica: a put cannot be stored": 1789
 "replica: a put races with another write": 5469
-"replica: a put waits for another of its key": 2000
+"replica: a put waits for another of its key": 4750
 "replica: a removal races with a write": 51
 "replica: a request arrives during a rebuild": 571
 "replica: a write arrives for a purged key": 72
