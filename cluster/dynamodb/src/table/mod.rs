@@ -85,7 +85,7 @@ impl Table {
 
     /// `None` unless this is the archive of a deleted table.
     pub(crate) fn former_name(&self) -> Option<&str> {
-        // The metadata chooses an archive's name, but whoever deletes a table chooses the description.
+        // The metadata chooses an archive's name, but the client that deletes a table sets the description.
         let is_own = |former: &&str| self.name.starts_with(&TableDefinition::archive_prefix(former));
         self.description.former_name.as_deref().filter(is_own)
     }
