@@ -1,5 +1,5 @@
 title: an old owner deletes rows that were never copied
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   A move ends without a replica that is down. Nothing records that, and the replica deletes the only copy of a write below
   quorum when it returns.

@@ -1,5 +1,5 @@
 title: an accepted loss skips the rebuild of every keyspace
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   After accept-loss for a keyspace with one replica, the new disk also serves the other keyspaces, without their rows.
 check: stale reads; linearizable

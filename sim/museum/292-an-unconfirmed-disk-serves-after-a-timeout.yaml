@@ -1,5 +1,5 @@
 title: an unconfirmed disk serves after a timeout
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   Without a metadata leader, an old copy of a disk counts in quorums after three seconds.
 check: stale reads; linearizable

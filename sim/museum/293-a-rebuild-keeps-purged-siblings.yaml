@@ -1,5 +1,5 @@
 title: a rebuild keeps purged siblings
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   An old copy of a disk keeps siblings below the GC watermark that its sources have deleted.
 check: resurrections

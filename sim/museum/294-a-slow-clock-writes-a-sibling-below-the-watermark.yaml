@@ -1,5 +1,5 @@
 title: a slow clock writes a sibling below the watermark
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   Other replicas treat the new dot as one that was deleted long ago.
 check: lost writes

@@ -1,5 +1,5 @@
 title: a transfer drops cells by the clock of its source
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   A source with a fast clock leaves live cells out as expired.
 check: lost writes; stale reads

@@ -1,5 +1,5 @@
 title: a draining sole voter admits no learners
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   A cluster that is restored from a backup taken during a drain never gets its other nodes back.
 check: backup

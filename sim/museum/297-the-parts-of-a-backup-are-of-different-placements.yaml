@@ -1,5 +1,5 @@
 title: the parts of a backup have different placements
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   Rows are captured before the copy and metadata after it, regardless of the epoch. A restore trusts the newest
   placement, and deletes rows that it assigns to other nodes.

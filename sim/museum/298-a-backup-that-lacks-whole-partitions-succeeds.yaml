@@ -1,5 +1,5 @@
 title: a backup that lacks whole partitions succeeds
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   With --without, a backup counts as complete although no replica of some partitions is in it.
 check: backup

@@ -1,5 +1,5 @@
 title: a backup mistakes a node of another cluster for a member
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   The node that answers at a member's address is backed up in its place, and the command succeeds.
 check: backup

@@ -1,5 +1,5 @@
 title: a corrupt block is never rebuilt
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   Bit rot is logged and quarantined, and stays. A later rebuild cannot read the replica.
 check: comes to rest

@@ -1,5 +1,5 @@
 title: a new replica counts for sources that it has not read
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   It counts in every read, so a write at local_quorum or below a majority that only a pending source has is missed.
 check: stale reads

@@ -1,5 +1,5 @@
 title: cells are removed by the wall clock
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   A clock that jumps ahead for a moment removes cells that have not expired.
 check: durability

@@ -1,5 +1,5 @@
 title: a sibling update is applied on two replicas
-origin: a Stormglass bug in 161a69c
+origin: a Stormglass bug in 0.1.2
 mechanism: >-
   A replica that applies an update while the epoch changes replies only that the epoch is outdated. The coordinator retries
   on another replica, and the value gets two dots. A client that replaces the one it has read sees the other come back.

@@ -1,5 +1,5 @@
 title: hints for one key overflow the stack
-origin: a bug of 161a69c
+origin: a bug of 0.1.2
 mechanism: >-
   A replica recurses once for each further version of a key in a page of hints.
 check: no crash

@@ -1,5 +1,5 @@
 title: a cluster bootstraps over the rows of another
-origin: "this design: found on real nodes of ec931bdf"
+origin: "this design: found on real nodes of 0.1.3"
 mechanism: >-
   Every node has lost its metadata folder. They bootstrap a new cluster, whose keyspace ids start again, so a new keyspace
   shows the rows of an old one.

@@ -1,5 +1,5 @@
 title: a stale survivor recovers the cluster
-origin: "this design: found on real nodes of ec931bdf"
+origin: "this design: found on real nodes of 0.1.3"
 mechanism: >-
   After quorum loss, a node that missed the creation of a keyspace recovers the cluster although another survivor has it.
   The keyspace is lost.
