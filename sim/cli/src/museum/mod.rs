@@ -104,7 +104,7 @@ pub(crate) struct Museum {
     /// Only check that every mutant still applies.
     #[arg(long, conflicts_with = "readme")]
     check: bool,
-    /// Only write the tables of sim/museum/README.md from the existing results.
+    /// Only write the tables of sim/museum/RESULTS.md from the existing results.
     #[arg(long)]
     readme: bool,
     /// Run each mutant's recorded failing case instead of searching.
@@ -187,7 +187,7 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
     let results = Results::read(&folder.join(RESULTS), &out.join(RESULTS))?;
     if arguments.readme {
         let scores = generated::read(&[&folder.join(generated::FILE), &out.join(generated::FILE)])?;
-        let path = folder.join("README.md");
+        let path = folder.join("RESULTS.md");
         let page = std::fs::read_to_string(&path).map_err(failed_at(&path))?;
         write(&path, &readme::updated(&page, &mutants, &results, &scores))?;
         write(&folder.join(generated::FILE), &journal::lines(scores.values()))?;

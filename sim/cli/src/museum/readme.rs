@@ -1,4 +1,4 @@
-//! Generates the tables at the end of `sim/museum/README.md` from the records, so that no score is written by hand.
+//! Generates the tables at the end of `sim/museum/RESULTS.md` from the records, so that no score is written by hand.
 //!
 //! The page has one score. Searches with different limits are listed, but never added up.
 

@@ -1,6 +1,6 @@
 //! The result of the searches for each mutant, one JSON line each. The last line with a name counts.
 //!
-//! `sim/museum/results.jsonl` is what the README shows; `OUT/results.jsonl` adds what runs on this machine have found since. A record is
+//! `sim/museum/results.jsonl` is what `RESULTS.md` shows; `OUT/results.jsonl` adds what runs on this machine have found since. A record is
 //! current while its hashes match the mutant's edits and the source tree.
 
 use std::collections::BTreeMap;
