@@ -100,5 +100,8 @@ pub(super) fn bytes(text: &str, delimiter: u8) -> Result<Option<u64>, String> {
 }
 
 fn quoted(text: &str) -> String {
+    if text.is_empty() {
+        return "an empty cell".to_string();
+    }
     format!("`{}`", text.chars().take(40).collect::<String>().escape_debug())
 }

@@ -27,6 +27,17 @@ const KEYS_MAX: usize = 20_000_000;
 /// No row is this long. The limit ends a file without line breaks, or with an unclosed quote.
 const ROW_BYTES_MAX: u64 = 16 << 20;
 
+/// A note names a value that is this many times the mean.
+const UNEVEN_TIMES: f64 = 3.0;
+
+/// The sizes of values.
+#[derive(Default)]
+struct Sizes {
+    count: u64,
+    sum: u128,
+    largest: u64,
+}
+
 #[derive(Default)]
 struct Tally {
     kinds: [u64; 3],
@@ -36,8 +47,8 @@ struct Tally {
     /// Pairs of requests for the same key.
     collisions: u128,
     key_bytes: u64,
-    value_bytes: u128,
-    sized_writes: u64,
+    written: Sizes,
+    read: Sizes,
     seconds: Option<RangeInclusive<f64>>,
 }
 
@@ -89,11 +100,11 @@ impl Tally {
             let seen = self.seconds.take().unwrap_or(at..=at);
             self.seconds = Some(seen.start().min(at)..=seen.end().max(at));
         }
-        if let Some(column) = header.size.filter(|_| kind == Kind::Write)
-            && let Some(bytes) = cells::bytes(text(column).trim(), header.delimiter)?
-        {
-            self.value_bytes += u128::from(bytes);
-            self.sized_writes += 1;
+        match header.size.map(|column| cells::bytes(text(column).trim(), header.delimiter)) {
+            Some(bytes) if kind == Kind::Write => self.written.add(bytes?),
+            // A read that found nothing may have any remark here, or a size of 0.
+            Some(bytes) if kind == Kind::Read => self.read.add(bytes.ok().flatten().filter(|bytes| *bytes > 0)),
+            _ => {}
         }
         Ok(())
     }
@@ -144,11 +155,27 @@ impl Tally {
         if !header.unused().is_empty() {
             profile.notes.push(format!("These columns are not used: {}.", header.unused().join(", ")));
         }
-        let profile = profile.with_mix(self.kinds.map(|count| count as f64));
-        if self.sized_writes == 0 {
+        let mut profile = profile.with_mix(self.kinds.map(|count| count as f64));
+        let Some(sizes) = [self.written, self.read].into_iter().find(|sizes| sizes.count > 0) else {
             return Ok(profile);
+        };
+        let mean = sizes.sum as f64 / sizes.count as f64;
+        if sizes.largest as f64 > UNEVEN_TIMES * mean {
+            profile.notes.push(format!(
+                "The largest value has {} bytes. A mean size understates the p99; load.large_values describes a mix of two.",
+                reports::count(sizes.largest)
+            ));
         }
-        profile.with_value_bytes(self.value_bytes as f64 / self.sized_writes as f64)
+        profile.with_value_bytes(mean)
+    }
+}
+
+impl Sizes {
+    fn add(&mut self, bytes: Option<u64>) {
+        let Some(bytes) = bytes else { return };
+        self.count += 1;
+        self.sum += u128::from(bytes);
+        self.largest = self.largest.max(bytes);
     }
 }
 

@@ -22,6 +22,14 @@ fn a_trace_gives_its_rate_mix_keys_and_sizes() {
 }
 
 #[test]
+fn reads_give_the_size_if_no_write_does_and_uneven_sizes_are_named() {
+    let reads = profile("op,key,size\nget,a,100\nget,b,miss\nget,c,0\nget,d,100\nget,e,100\nget,f,9700\n").unwrap();
+    assert_eq!(reads.value_bytes, Some(2_500));
+    assert!(reads.notes.iter().any(|note| note.starts_with("The largest value has 9,700 bytes.")), "{reads:?}");
+    assert_eq!(profile(&TRACE.replace("get,b,", "get,b,7")), profile(TRACE));
+}
+
+#[test]
 fn a_trace_reads_the_same_however_it_was_saved() {
     let with_times = |name: &str, times: [&str; 5]| {
         let rows = TRACE.lines().zip([name].into_iter().chain(times));
@@ -59,6 +67,7 @@ fn a_wrong_trace_is_refused_with_its_line_and_cause() {
         (TRACE.replace("delete", "flush").replace('\n', "\r\n"), "line 6: `flush`"),
         (format!("title\n{}", TRACE.replace("0.25", "\n01/02/2026")), "line 5: `01/02/2026` is not a time"),
         (TRACE.replace("0.25", "#VALUE!"), "line 3: `#VALUE!` is not a time"),
+        (TRACE.replace("0.25", ""), "line 3: an empty cell is not a time"),
         (TRACE.replace("1000", "1.000"), "line 2: `1.000` is not a size"),
         (TRACE.replace("1000", "1,000"), "line 2: the row has 5 fields"),
         (TRACE.replace(",b,", ",\"b,"), "closing quote"),
