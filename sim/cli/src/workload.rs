@@ -120,5 +120,9 @@ pub(crate) fn json_output(mut command: Command) -> Result<Value, Failed> {
         return value.map_err(|error| failed(&error));
     }
     let printed = if output.stderr.is_empty() { output.stdout } else { output.stderr };
+    if let Some(why) = serde_json::from_slice::<Value>(&printed).ok().as_ref().and_then(|error| error["error"].as_str())
+    {
+        return Err(Failed::environment(why));
+    }
     Err(failed(&String::from_utf8_lossy(&printed).trim().chars().take(400).collect::<String>()))
 }

@@ -40,6 +40,10 @@ fn number(row: &Value, field: &str) -> u64 {
     row[field].as_u64().unwrap_or(0)
 }
 
+fn sum(rows: &[Value], field: &str) -> u64 {
+    rows.iter().map(|row| number(row, field)).sum()
+}
+
 impl Statistics {
     /// A workload file for a keyspace; the default one has the empty name.
     pub fn to_yaml(&self, keyspace: &str) -> Result<String, String> {
@@ -57,7 +61,7 @@ impl Statistics {
         if !zones.is_empty() {
             text += &format!("  zones: {{ {} }}\n", zones.join(", "));
         }
-        text += &self.profile(keyspace, replication, members.len())?.to_yaml();
+        text += &self.profile(settings, members.len())?.to_yaml();
         if !keyspace.is_empty() {
             text += &format!("  keyspace: {}\n", settings["keyspace"]);
         }
@@ -69,7 +73,9 @@ impl Statistics {
             ))
     }
 
-    fn profile(&self, keyspace: &str, replication: u64, nodes: usize) -> Result<Profile, String> {
+    fn profile(&self, settings: &Value, nodes: usize) -> Result<Profile, String> {
+        let keyspace = settings["keyspace"].as_str().unwrap_or_default();
+        let replication = number(settings, "replication").max(1);
         if self.before.engine.len() != nodes || self.after.engine.len() != nodes {
             return Err(
                 "a node did not answer, so its requests cannot be counted; try again when all are up".to_string()
@@ -89,7 +95,8 @@ impl Statistics {
         let mut profile = Profile { rate: Some(rate), keys: (self.rows() / replication).max(1), ..Profile::default() };
         profile.notes.push(format!(
             "Measured for {:.0} s. The number of keys and the size of values are estimates over all keyspaces. Statistics show \
-             no key sizes, skew or compressibility, and no limits of the machines.",
+             no key sizes, skew or compressibility, and no limits of the machines. The levels are the keyspace's defaults, which \
+             clients may override.",
             self.seconds
         ));
         requests.retain(|_, count| *count > 0);
@@ -98,17 +105,38 @@ impl Statistics {
             profile.notes.push(format!("These requests are left out: {}.", others.join(", ")));
         }
         let profile = profile.with_mix(mix);
-        let written = |field: &str| {
-            let sum = |reading: &Reading| reading.engine.iter().map(|row| number(row, field)).sum::<u64>();
-            sum(&self.after).saturating_sub(sum(&self.before)) as f64
-        };
-        if mix[1] == 0.0 || written("operations_committed") == 0.0 {
-            return Ok(profile);
+        let row_bytes = if mix[1] > 0.0 { self.written_row_bytes(settings)? } else { None };
+        let value_bytes = |row_bytes: f64| (row_bytes - (KEY_BYTES_DEFAULT + ROW_OVERHEAD_BYTES) as f64).max(0.0);
+        match (row_bytes, self.stored_row_bytes()) {
+            // A delete stores a row without a value.
+            (Some(written), _) => profile.with_value_bytes(value_bytes(written) * (mix[1] + mix[2]) / mix[1]),
+            (None, Some(stored)) => profile.with_value_bytes(value_bytes(stored)),
+            (None, None) => Ok(profile),
         }
-        // A delete stores a row without a value.
-        let row_bytes = written("user_bytes_written") / written("operations_committed");
-        let value_bytes = (row_bytes - (KEY_BYTES_DEFAULT + ROW_OVERHEAD_BYTES) as f64).max(0.0);
-        profile.with_value_bytes(value_bytes * (mix[1] + mix[2]) / mix[1])
+    }
+
+    /// The mean size of the rows that were written between the readings.
+    fn written_row_bytes(&self, settings: &Value) -> Result<Option<f64>, String> {
+        let risen = |field: &str| sum(&self.after.engine, field).saturating_sub(sum(&self.before.engine, field));
+        let mut rows = risen("operations_committed");
+        // Consensus also writes promises, which have no value.
+        if settings["conflict"] == "linearizable" {
+            let mut copies = 0;
+            for other in &self.keyspaces {
+                let requests = self.requests(other["keyspace"].as_str().unwrap_or_default())?;
+                let writes: u64 = WRITES.iter().chain(&DELETES).filter_map(|name| requests.get(*name)).sum();
+                copies += writes * number(other, "replication");
+            }
+            rows = rows.min(copies);
+        }
+        Ok((rows > 0).then(|| risen("user_bytes_written") as f64 / rows as f64))
+    }
+
+    /// The mean size of the rows in tables, which are compressed, and in memtables.
+    fn stored_row_bytes(&self) -> Option<f64> {
+        let bytes = sum(&self.levels, "bytes") + sum(&self.after.engine, "memtable_bytes");
+        let rows = sum(&self.levels, "entries") + sum(&self.after.engine, "memtable_entries");
+        (rows > 0).then(|| bytes as f64 / rows as f64)
     }
 
     /// The requests between the readings, by operation.
@@ -161,7 +189,7 @@ mod tests {
     }
 
     fn statistics() -> Statistics {
-        let level = |node: &str| json!({ "node": node, "entries": 9_000, "tombstones": 1_000, "runs": 1 });
+        let level = |node: &str| json!({ "node": node, "entries": 9_000, "tombstones": 1_000, "runs": 1, "bytes": 9_000 * 8_038 });
         let settings = json!({ "keyspace": "orders", "kind": "kv", "conflict": "lww", "replication": 2, "read": "one", "write": "all" });
         Statistics {
             before: reading(100, 100),
@@ -180,6 +208,18 @@ mod tests {
         assert_eq!((file.rate, file.keys, file.value_bytes(), file.shares()), (400.0, 8_000, 500.0, [0.75, 0.25, 0.0]));
         assert_eq!((file.keyspace.as_str(), file.scenario.zones.len()), ("orders", 2));
         assert!(text.contains("left out: 10 scan"), "{text}");
+    }
+
+    #[test]
+    fn values_are_measured_without_writes_and_without_promises() {
+        let value_bytes = |statistics: Statistics| {
+            WorkloadFile::parse("x.yaml", &statistics.to_yaml("orders").unwrap()).unwrap().value_bytes()
+        };
+        assert_eq!(value_bytes(Statistics { after: reading(3_100, 100), ..statistics() }), 8_000.0);
+        let mut linearizable = statistics();
+        linearizable.keyspaces[0]["conflict"] = json!("linearizable");
+        linearizable.after.engine[0]["operations_committed"] = json!(2_100);
+        assert_eq!(value_bytes(linearizable), 500.0);
     }
 
     #[test]
