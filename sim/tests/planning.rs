@@ -117,10 +117,11 @@ fn real_nodes_take_every_kind_of_recommendation_and_describe_their_workload() {
 
     let single =
         "cluster: { nodes: 1 }\nmachines: { link: 50kB/s }\nworkload: { keys: 20, value_bytes: 1kB, rate: RATE }";
-    let enough = report("capacity", folder, &single.replace("RATE", "20"), &[], 0);
+    let enough = report("capacity", folder, &single.replace("RATE", "20"), &["--healthy"], 0);
+    assert_eq!(enough["curves"].as_array().unwrap().len(), 1);
     assert!(nodes.run(&steps(&enough)[0].replace("30s", "500ms"))["ok"].as_u64().unwrap() > 0);
     let rate = (3.5 * enough["sustainable"].as_f64().unwrap()).round().to_string();
-    let grow = report("capacity", folder, &single.replace("RATE", &rate), &[], 1);
+    let grow = report("capacity", folder, &single.replace("RATE", &rate), &["--healthy"], 1);
     // The real cluster has n2 and n3 already.
     for line in steps(&grow)[0].lines().skip(2) {
         exits(&mut nodes.shell(&line.replace("HOST:PORT", &nodes.addresses[3])), 0);
@@ -147,7 +148,7 @@ fn capacity_falls_with_a_fault_and_the_page_opens_with_the_recommendation() {
     assert!(
         page.find("Keep 3 nodes") < page.find("<h2>")
             && page.contains("&lt;b&gt;shop")
-            && page.contains("has not been measured")
+            && page.contains("the error of the healthy capacity was between")
     );
 }
 
@@ -202,6 +203,14 @@ fn options_that_would_have_no_effect_are_refused() {
 }
 
 #[test]
+fn a_cluster_that_cannot_be_read_is_named_in_words() {
+    stormglass();
+    let closed = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let printed = storm(&["workload", "--node", &closed], 3).stderr;
+    assert!(printed.starts_with("storm: cannot connect to a node"), "{printed}");
+}
+
+#[test]
 fn scenarios_take_the_spellings_of_the_other_readers() {
     let parse = |workload: &str, link: &str| {
         let text = format!(
@@ -233,7 +242,7 @@ fn a_calibration_is_part_of_a_workload_file() {
     report(
         "capacity",
         folder.path(),
-        &format!("{SMALL}{}", calibration["file"].as_str().unwrap()),
+        &format!("{SMALL}machines: {{ link: 1MB/s }}{}", calibration["file"].as_str().unwrap()),
         &["--time", "1us"],
         4,
     );

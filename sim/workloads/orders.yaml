@@ -1,17 +1,16 @@
 # storm report cap sim/workloads/orders.yaml; `amplification` and `capacity` take the same file.
+# `storm calibrate >> FILE` adds the CPU costs and the sync latency of your machine.
 name: the orders of a shop
 cluster:
   nodes: 3
   zones: { n1: eu/a, n2: eu/b, n3: eu/c }
 network: { latency: { median: 500us, p99: 2ms } }
-disk: { latency: { median: 500us, p99: 2ms } }
 machines:
   link: 125MB/s
   disk: 125MB/s
   iops: 6000
   memory: 16GiB
   cores: 4
-  costs: { poll: 2us, message: 10us, kilobyte: 2us, engine_call: 5us }   # an example: see `storm calibrate`
 workload:
   keyspace: orders
   rate: 20k/s

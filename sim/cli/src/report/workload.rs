@@ -34,6 +34,9 @@ pub(super) struct CapacityReport {
     /// Where to write capacity.html and capacity.json.
     #[arg(long, value_name = "DIR", default_value = "out/capacity")]
     out: PathBuf,
+    /// Measure only the healthy cluster, which is quicker.
+    #[arg(long)]
+    healthy: bool,
     /// The seed [default: the file's own].
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
@@ -57,11 +60,12 @@ pub(super) struct Request<'r> {
 }
 
 pub(super) fn capacity(arguments: &CapacityReport, is_json: bool) -> Result<ExitCode, Failed> {
-    let CapacityReport { file, out, seed, jobs, time } = arguments;
+    let CapacityReport { file, out, healthy, seed, jobs, time } = arguments;
     Request { name: "capacity", file, out, jobs: *jobs, time: *time, is_json }.answer(|file, work, command| {
         let seed = seed.unwrap_or(file.scenario.seed);
-        let report = stormglass_planning::capacity::report(file, seed, work)?;
-        Ok((report.advice(file, format!("{command} --seed {seed}")), json!(report)))
+        let report = stormglass_planning::capacity::report(file, seed, !healthy, work)?;
+        let option = if *healthy { " --healthy" } else { "" };
+        Ok((report.advice(file, format!("{command}{option} --seed {seed}")), json!(report)))
     })
 }
 

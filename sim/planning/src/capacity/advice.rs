@@ -1,11 +1,13 @@
 //! Words the capacity of a cluster.
 //! It decides nothing.
 
+use std::collections::BTreeSet;
+
 use reports::advice::{Advice, Finding, Plot, Section, duration};
 use stormglass_harness::runtime::Meters;
 
-use super::trial::{PAUSE_MICROS, RECOVERY_MICROS, retries};
-use super::{Condition, Curve, Point, Report};
+use super::outage::{PAUSE_MICROS, RECOVERY_MICROS, retries};
+use super::{Condition, Curve, Point, Report, accuracy};
 use crate::file::WorkloadFile;
 use crate::words::{percent, plural, rounded};
 
@@ -27,14 +29,17 @@ impl Condition {
 
 impl Report {
     pub fn advice(&self, file: &WorkloadFile, command: String) -> Advice {
-        let measured =
-            if self.curves.is_empty() { Vec::new() } else { vec![self.limits(file), self.plots(), self.points()] };
+        let mut sections = vec![file.section(), self.uncertainty(file), accuracy::section()];
+        if !self.curves.is_empty() {
+            sections.splice(..0, [self.limits(file), self.plots()]);
+            sections.push(self.points());
+        }
         Advice {
             title: format!("Capacity for {}", file.scenario.name),
             finding: self.finding(),
             recommendation: self.recommendation(file),
             steps: self.steps(file),
-            sections: measured.into_iter().chain([file.section(), self.uncertainty(file)]).collect(),
+            sections,
             command,
         }
     }
@@ -45,19 +50,17 @@ impl Report {
     }
 
     fn recommendation(&self, file: &WorkloadFile) -> String {
-        let Some(healthy) = self.curves.first().filter(|_| self.finding() != Finding::Undecided) else {
+        if self.finding() == Finding::Undecided {
             return "The time ran out before every load was measured; raise --time.".to_string();
+        }
+        let capacity = rounded(self.capacity);
+        let saturates = match self.bottleneck {
+            Some(resource) => format!("The {resource} saturates first, at {capacity} a second."),
+            None => format!("Goodput peaks at {capacity} a second, before any resource saturates."),
         };
-        let saturates = match (self.disk_capacity.filter(|disk| *disk < healthy.capacity), healthy.bottleneck) {
-            (Some(disk), _) => format!("The disk saturates first, at {} a second.", rounded(disk)),
-            (None, Some(resource)) => {
-                format!("The {resource} saturates first, at {} a second.", rounded(healthy.capacity))
-            }
-            (None, None) => {
-                format!("Goodput peaks at {} a second, before any resource saturates.", rounded(healthy.capacity))
-            }
-        };
-        let (rate, sustainable) = (rounded(self.rate), rounded(self.sustainable));
+        let unless = if self.curves.len() == 1 { " while all are healthy" } else { "" };
+        let rate = rounded(self.rate);
+        let sustainable = rounded(self.sustainable);
         let nodes = plural(file.nodes(), "node");
         let cause = match self.limited_by {
             None => "once compaction and reads load the disks",
@@ -67,15 +70,32 @@ impl Report {
         };
         match self.nodes_needed(file) {
             _ if self.finding() == Finding::Meets => format!(
-                "Keep {nodes}: the workload's {rate} operations a second meet the targets, as does any load up to {sustainable}. {saturates}"
+                "Keep {nodes}: the workload's {rate} operations a second meet the targets{unless}, as does any load up to \
+                 {sustainable}. {saturates}"
             ),
             Some(needed) => format!(
                 "Grow to about {needed} nodes: the workload's {rate} operations a second miss the targets {cause}, and the limit for \
                  {nodes} is {sustainable}. {saturates}"
             ),
             None => format!(
-                "No measured load meets the targets {cause}, so more nodes may not help; `storm report cap` compares other levels. {saturates}"
+                "No measured load meets the targets {cause}: {}. More nodes may not help; `storm report cap` compares other levels. \
+                 {saturates}",
+                self.lowest_miss(file)
             ),
+        }
+    }
+
+    /// What is wrong with the lowest load of the condition that sets the limit.
+    fn lowest_miss(&self, file: &WorkloadFile) -> String {
+        let curve = self.curves.iter().find(|curve| Some(curve.condition) == self.limited_by);
+        let Some(point) = curve.and_then(|curve| curve.points.first()) else { return "the disks are full".to_string() };
+        let offered = rounded(point.offered);
+        match point.p99_micros.zip(file.targets.p99_micros) {
+            Some((p99, target)) if point.is_served && p99 > target => {
+                format!("at {offered} a second, the p99 is {}", duration(p99))
+            }
+            _ if point.failed_share > 0.0 => format!("at {offered} a second, {} fail", percent(point.failed_share)),
+            _ => format!("even at {offered} a second, the cluster falls behind"),
         }
     }
 
@@ -94,8 +114,14 @@ impl Report {
             }
             (Finding::Misses, Some(needed)) => {
                 let added = (file.nodes() + 1..=needed).take(ADDED_NODES_MAX);
-                let commands: Vec<String> =
-                    added.map(|node| format!("stormglass cluster add n{node} HOST:PORT")).collect();
+                // New nodes fill the zones in turn.
+                let zones: BTreeSet<&String> = file.scenario.zones.values().collect();
+                let mut zones = zones.iter().cycle();
+                let add = |node: usize| {
+                    let zone = zones.next().map(|zone| format!(" --zone {}", reports::shell_word(zone)));
+                    format!("stormglass cluster add n{node} HOST:PORT{}", zone.unwrap_or_default())
+                };
+                let commands: Vec<String> = added.map(add).collect();
                 let rest = if needed - file.nodes() > ADDED_NODES_MAX { ", and so on" } else { "" };
                 let first = if self.limited_by.is_none() {
                     "Another compaction may suffice: see `storm report amplification`. If not, run"
@@ -116,14 +142,14 @@ impl Report {
             vec![
                 curve.condition.name().to_string(),
                 rounded(curve.within_targets),
-                rounded(curve.capacity),
+                curve.capacity.map_or("-".to_string(), rounded),
                 curve.bottleneck.unwrap_or("-").to_string(),
             ]
         };
         let mut rows: Vec<Vec<String>> = self.curves.iter().filter(|curve| !curve.points.is_empty()).map(row).collect();
-        if let Some(capacity) = self.disk_capacity {
-            let within = rounded(capacity * file.targets.disk_utilisation);
-            rows.push(vec!["compaction and reads".to_string(), within, rounded(capacity), "disk".to_string()]);
+        if let Some(disk) = self.disk {
+            let figures = [disk.within_targets, disk.capacity].map(rounded);
+            rows.push([&["compaction and reads".to_string()], &figures[..], &["disk".to_string()]].concat());
         }
         let pause = format!(
             "A load recovers from a pause if it is served again {} s after one node stood still for {} s, with clients that retry up to {}.",
@@ -132,11 +158,13 @@ impl Report {
             plural(retries(file) as usize, "time")
         );
         let targets = "A load is within the targets if 99% of it is served, with the target's p99 when healthy and with a node down.";
+        let capacity = "The capacity is the load that fills the busiest resource, in the workload's mix.";
+        let faults = if self.curves.len() == 1 { "No fault was measured.".to_string() } else { pause };
         Section {
             heading: "Operations per second",
-            columns: vec!["condition", "#within targets", "#peak goodput", "saturated"],
+            columns: vec!["condition", "#within targets", "#capacity", "saturated"],
             rows,
-            notes: vec![targets.to_string(), pause],
+            notes: vec![targets.to_string(), capacity.to_string(), faults],
             ..Section::default()
         }
     }
@@ -149,13 +177,16 @@ impl Report {
             let lines = self.curves.iter().map(|curve| (curve.condition.name().to_string(), line(curve, value)));
             lines.filter(|(_, points)| !points.is_empty()).collect()
         };
-        let p99 = |point: &Point| {
-            point.p99_micros.filter(|_| point.is_served && !point.is_p99_a_bound).map(|micros| micros as f64 / 1e3)
+        let p99 = |point: &Point, is_a_bound: bool| {
+            point
+                .p99_micros
+                .filter(|_| point.is_served && point.is_p99_a_bound == is_a_bound)
+                .map(|micros| micros as f64 / 1e3)
         };
         let resources = Meters::RESOURCES.iter().enumerate().map(|(resource, name)| {
             (name.to_string(), line(&self.curves[0], &|point| Some(100.0 * point.utilisation[resource])))
         });
-        let plots = vec![
+        let mut plots = vec![
             Plot {
                 title: "Goodput".to_string(),
                 axes: (OFFERED, "served per second"),
@@ -164,7 +195,12 @@ impl Report {
             Plot {
                 title: "p99 latency of the loads that are served".to_string(),
                 axes: (OFFERED, "p99 (ms)"),
-                lines: lines(&p99),
+                lines: lines(&|point| p99(point, false)),
+            },
+            Plot {
+                title: "Upper bounds of the p99, where only slower machines were simulated".to_string(),
+                axes: (OFFERED, "p99 at most (ms)"),
+                lines: lines(&|point| p99(point, true)),
             },
             Plot {
                 title: "The busiest node of the healthy cluster".to_string(),
@@ -172,7 +208,18 @@ impl Report {
                 lines: resources.collect(),
             },
         ];
-        Section { heading: "Against offered load", plots, is_detail: true, ..Section::default() }
+        plots.retain(|plot| plot.lines.iter().any(|(_, points)| !points.is_empty()));
+        let mut paragraphs = vec![
+            "Beyond its capacity a cluster refuses costly operations first, so that goodput has another mix."
+                .to_string(),
+        ];
+        if let Some(disk) = self.disk.filter(|_| self.bottleneck == Some("disk")) {
+            paragraphs.push(format!(
+                "Here the disks only write the log. With compaction and reads, no curve rises above {} a second for long.",
+                rounded(disk.capacity)
+            ));
+        }
+        Section { heading: "Against offered load", paragraphs, plots, is_detail: true, ..Section::default() }
     }
 
     fn points(&self) -> Section {
@@ -201,16 +248,31 @@ impl Report {
     }
 
     fn uncertainty(&self, file: &WorkloadFile) -> Section {
-        let mut notes = [
-            "The error against real nodes has not been measured. CPU figures are only as good as machines.costs, which \
-             `storm calibrate` measures; the defaults describe no real machine.",
-            "Loads are measured in steps of up to a fifth of the capacity, once each, so a limit may be up to a step higher.",
-            "Under overload, reads may displace writes, so the peak goodput can have another mix than the workload.",
+        let mut notes = vec![accuracy::sentence()];
+        if let Some(disk) =
+            self.disk.filter(|disk| self.bottleneck == Some("disk") && disk.with_backlog > 1.02 * disk.without_backlog)
+        {
+            notes.push(format!(
+                "The disks sustain {} a second if compaction keeps up. With a full backlog it merges more at a time, and they sustain {}.",
+                rounded(disk.without_backlog),
+                rounded(disk.with_backlog)
+            ));
+        }
+        if file.has_default_costs {
+            notes.push(
+                "The CPU costs are defaults, which describe no real machine; `storm calibrate` measures them."
+                    .to_string(),
+            );
+        }
+        if file.lowest_limit(|machine| machine.cores).is_some_and(|millicores| millicores > 1_000) {
+            notes.push("Cores count as if a node used them all without contention.".to_string());
+        }
+        notes.extend([
+            "Loads are measured in steps of up to a fifth of the capacity, once each, so a limit may be up to a step higher.".to_string(),
             "The simulated data fits in memory. Compaction and reads from the disk come from the model of `storm report \
-             amplification`, and add no latency or CPU time here.",
-        ]
-        .map(String::from)
-        .to_vec();
+             amplification`, and add no latency here."
+                .to_string(),
+        ]);
         if self.scale > 1 {
             notes.push(format!(
                 "Goodput is simulated on machines {} times slower, and scaled up. The p99 of a served load comes from a short run at \

@@ -1,29 +1,34 @@
 //! How much load the machines carry: goodput and p99 against offered load, healthy and with faults.
 //!
 //! ```text
-//!   raise the load until it saturates ─▶ a curve for each condition ─▶ p99 at full speed ─┬─▶ the highest load that meets the targets
-//!   the compaction model: what the disk sustains once the data exceeds the memory ────────╯
+//!   the capacity in each condition ─▶ loads around it ─▶ their p99 at full speed ─┬─▶ the highest load that meets the targets
+//!   the compaction model: what the disk sustains with all of the data ────────────╯
 //! ```
 
+mod accuracy;
 mod advice;
+pub(crate) mod machines;
+mod outage;
+pub(crate) mod saturation;
 #[cfg(test)]
 mod tests;
-pub(crate) mod trial;
+mod trial;
 
 use reports::advice::Finding;
 use serde::Serialize;
-use stormglass_harness::runtime::Meters;
 
-pub use self::trial::Condition;
-use self::trial::{Outcome, Trial, simulated_rate};
-use crate::compaction::{lowest_limit, own_choice};
+pub use self::outage::Condition;
+use self::saturation::Saturation;
+use self::trial::{Outcome, Trial};
+use crate::compaction::{DiskLoad, disk_load};
 use crate::file::WorkloadFile;
 use crate::work::Work;
 
-/// The offered loads, as shares of the estimated capacity.
-const LOADS: [f64; 7] = [0.2, 0.4, 0.55, 0.7, 0.85, 1.0, 1.5];
-const SEARCH_STEPS_MAX: usize = 10;
-const RATE_MAX: f64 = 1e8;
+/// The offered loads, as shares of a condition's capacity.
+const LOADS: [f64; 7] = [0.15, 0.35, 0.55, 0.7, 0.82, 0.94, 1.4];
+
+/// Machines are not slowed so much that a load has fewer operations a second.
+const SIMULATED_LOAD_MIN: f64 = 100.0;
 
 /// A load is served if at most this share of its requests fail, and this share of it comes out again.
 const FAILED_SHARE_MAX: f64 = 0.01;
@@ -31,9 +36,6 @@ const GOODPUT_SHARE_MIN: f64 = 0.95;
 
 /// Replies come in bursts between the pages of a rebuild, so a window counts more or fewer of them.
 const REBUILD_GOODPUT_SHARE_MIN: f64 = 0.85;
-
-/// A resource that is less busy than this at the capacity is not what limits it.
-const SATURATED_MIN: f64 = 0.6;
 
 #[derive(Debug, Clone, Serialize)]
 pub struct Point {
@@ -55,8 +57,8 @@ pub struct Point {
 pub struct Curve {
     pub condition: Condition,
     pub points: Vec<Point>,
-    /// The highest goodput.
-    pub capacity: f64,
+    /// The most operations a second in the workload's mix. `None` after a pause, where only the recovery counts.
+    pub capacity: Option<f64>,
     /// `link`, `disk` or `CPU`; `None` if all have room at the capacity.
     pub bottleneck: Option<&'static str>,
     /// The highest load that meets the targets, as all lower ones do.
@@ -69,8 +71,12 @@ pub struct Report {
     pub rate: f64,
     /// The healthy one is the first. Empty if the time ran out at once.
     pub curves: Vec<Curve>,
-    /// The load at which compaction and reads fill the disk; `None` if it has no limits.
-    pub disk_capacity: Option<f64>,
+    /// `None` if the disk has no limits.
+    pub disk: Option<DiskLimit>,
+    /// Of the healthy cluster, or of its disks if that is lower.
+    pub capacity: f64,
+    /// The resource that is saturated then.
+    pub bottleneck: Option<&'static str>,
     /// The highest load that meets every target.
     pub sustainable: f64,
     /// The condition that sets it; `None` if the disk does.
@@ -81,14 +87,21 @@ pub struct Report {
     pub unmeasured: usize,
 }
 
-/// A first estimate of the healthy capacity.
-struct Estimate {
-    capacity: f64,
-    requests_per_operation: f64,
+/// The loads that the disks allow, with compaction and reads.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub struct DiskLimit {
+    /// Admission slows writes before the backlog of compactions is at its limit, so this has the mean cost of the next two.
+    pub capacity: f64,
+    pub without_backlog: f64,
+    pub with_backlog: f64,
+    /// It has no backlog.
+    pub within_targets: f64,
 }
 
-pub fn report(file: &WorkloadFile, seed: u64, work: &Work<'_>) -> Result<Report, String> {
-    if lowest_limit(file, |machine| machine.link_bytes_per_second | machine.disk_bytes_per_second | machine.cores)
+/// Measures the healthy cluster, and with `has_faults` the other conditions too.
+pub fn report(file: &WorkloadFile, seed: u64, has_faults: bool, work: &Work<'_>) -> Result<Report, String> {
+    if file
+        .lowest_limit(|machine| machine.link_bytes_per_second | machine.disk_bytes_per_second | machine.cores)
         .is_none()
     {
         return Err(
@@ -98,112 +111,97 @@ pub fn report(file: &WorkloadFile, seed: u64, work: &Work<'_>) -> Result<Report,
         );
     }
     let mut report = Report { rate: file.rate, ..Report::default() };
-    let Some(estimate) = search(file, seed, work)? else { return Ok(Report { unmeasured: 1, ..report }) };
-    report.scale = scale(file, estimate.capacity);
-    let trials = trials(file, estimate.capacity);
+    let Some(disk_load) = disk_load(file, work)? else { return Ok(Report { unmeasured: 1, ..report }) };
+    report.disk = DiskLimit::of(file, &disk_load);
+    let Some((file, healthy)) = healthy_capacity(file, &disk_load, seed, work)? else {
+        return Ok(Report { unmeasured: 1, ..report });
+    };
+    let file = &file;
+    report.scale = healthy.scale;
+
+    let conditions = conditions(file, has_faults);
+    let saturations = work.map("capacity", &conditions, |condition| match condition {
+        Condition::Healthy | Condition::AfterPause => Ok(healthy),
+        _ => saturation::measure(file, *condition, healthy.capacity() * expected_share(file, *condition), seed),
+    });
+    let mut measured = vec![(Condition::Healthy, healthy)];
+    for (condition, saturation) in conditions.into_iter().zip(saturations).skip(1) {
+        match saturation.transpose()? {
+            Some(saturation) => measured.push((condition, saturation)),
+            None => report.unmeasured += 1,
+        }
+    }
+
+    let trials: Vec<Trial> =
+        measured.iter().flat_map(|(condition, saturation)| report.trials(*condition, saturation, &healthy)).collect();
     let outcomes = work.map("load", &trials, |trial| trial.run(file, seed));
     let mut points = Vec::new();
     for (trial, outcome) in trials.into_iter().zip(outcomes) {
         match outcome.transpose()? {
-            Some(outcome) => points.push((trial, point(trial, &outcome, estimate.requests_per_operation))),
+            Some(outcome) => points.push((trial, point(trial, &outcome))),
             None => report.unmeasured += 1,
         }
     }
     report.unmeasured += measure_latency(file, &mut points, seed, work)?;
-    for condition in conditions(file) {
+    for (condition, saturation) in measured {
         let points = points.iter().filter(|(trial, _)| trial.condition == condition).map(|(_, point)| point.clone());
-        report.curves.push(curve(file, condition, points.collect()));
+        report.curves.push(curve(file, condition, &saturation, points.collect()));
     }
-    if lowest_limit(file, |machine| machine.disk_bytes_per_second | machine.iops).is_some() {
-        (work.progress)("compaction", 0, 1);
-        let choice = own_choice(file, work)?;
-        report.unmeasured += usize::from(choice.is_none());
-        report.disk_capacity =
-            choice.and_then(|choice| choice.utilisation).filter(|share| *share > 0.0).map(|share| file.rate / share);
-    }
-    report.set_limit(file);
+    report.set_limits(file);
     Ok(report)
 }
 
-fn scale(file: &WorkloadFile, rate: f64) -> u64 {
-    ((rate / simulated_rate(file)).round() as u64).max(1)
-}
-
-/// `None` if the time ran out.
-fn search(file: &WorkloadFile, seed: u64, work: &Work<'_>) -> Result<Option<Estimate>, String> {
-    let mut offered = simulated_rate(file) / 8.0;
-    let mut requests_per_operation = None;
-    let mut capacity = 0.0_f64;
-    for step in 0..SEARCH_STEPS_MAX {
-        if !work.has_time() {
-            return Ok(None);
-        }
-        (work.progress)("search", step, SEARCH_STEPS_MAX);
-        let trial = Trial { condition: Condition::Healthy, offered, scale: scale(file, offered), is_short: false };
-        let outcome = trial.run(file, seed)?;
-        let is_plain = file.scenario.workload.target == stormglass_runner::scenario::WorkloadKind::Rows;
-        let requests = *requests_per_operation.get_or_insert(if is_plain {
-            1.0
-        } else {
-            (outcome.sent_per_second / offered).max(1.0)
-        });
-        let point = point(trial, &outcome, requests);
-        capacity = capacity.max(point.goodput);
-        if point.goodput >= 0.9 * offered {
-            let busiest = point.utilisation.into_iter().fold(0.0, f64::max);
-            offered *= (1.25 / busiest).clamp(1.4, 50.0);
-        } else if capacity >= 0.5 * offered {
-            return Ok(Some(Estimate { capacity, requests_per_operation: requests }));
-        } else {
-            // Far beyond its capacity, a cluster serves less than that.
-            offered = (1.6 * capacity).max(offered / 4.0);
-        }
-        if !(2.0..RATE_MAX).contains(&offered) {
-            break;
-        }
+/// Returns the file whose machines also pay for the bytes on their disks, and its capacity. `None` if the time ran out.
+fn healthy_capacity(
+    file: &WorkloadFile,
+    disk_load: &DiskLoad,
+    seed: u64,
+    work: &Work<'_>,
+) -> Result<Option<(WorkloadFile, Saturation)>, String> {
+    let Some(found) = saturation::search(file, saturation::guess(file), seed, work)? else { return Ok(None) };
+    let charged = machines::charge_for_disks(file, disk_load, found.kilobytes);
+    if charged.scenario.load == file.scenario.load {
+        return Ok(Some((charged, found)));
     }
-    Err(if offered < simulated_rate(file) {
-        "the simulated cluster serves hardly any requests; check the machines' limits, and the latencies against cluster.timeout".to_string()
-    } else {
-        "no limit of the machines is reached at any load; set machines.cores and machines.link".to_string()
-    })
+    let expected = found.capacity().min(saturation::guess(&charged) * 2.0);
+    Ok(saturation::search(&charged, expected, seed, work)?.map(|found| (charged, found)))
 }
 
 /// Fewer than three nodes have no metadata quorum without one of them.
-fn conditions(file: &WorkloadFile) -> Vec<Condition> {
+fn conditions(file: &WorkloadFile, has_faults: bool) -> Vec<Condition> {
     let mut conditions = vec![Condition::Healthy];
-    if file.nodes() >= 3 && file.scenario.cluster.replication > 1 {
+    if has_faults && file.nodes() >= 3 && file.scenario.cluster.replication > 1 {
         conditions.extend([Condition::NodeDown, Condition::Rebuild]);
     }
-    conditions.push(Condition::AfterPause);
+    if has_faults {
+        conditions.push(Condition::AfterPause);
+    }
     conditions
 }
 
-fn trials(file: &WorkloadFile, capacity: f64) -> Vec<Trial> {
-    let mut loads: Vec<f64> = LOADS.iter().map(|share| share * capacity).collect();
-    // The verdict is about the file's own load, so that is measured too, in place of a neighbour.
-    if (0.02..1.0).contains(&(file.rate / capacity)) {
-        loads.retain(|load| *load >= capacity || (load - file.rate).abs() > 0.05 * capacity);
-        loads.insert(loads.partition_point(|load| *load < file.rate), file.rate);
-    }
-    let mut trials = Vec::new();
-    for condition in conditions(file) {
-        let loads = loads.iter().filter(|load| condition != Condition::AfterPause || **load <= capacity);
-        trials.extend(loads.map(|&offered| Trial {
-            condition,
-            offered,
-            scale: scale(file, capacity),
-            is_short: false,
-        }));
-    }
-    trials
+/// Of the healthy capacity, if it is in proportion to the coordinators.
+fn expected_share(file: &WorkloadFile, condition: Condition) -> f64 {
+    f64::from(condition.coordinators(file)) / file.nodes() as f64
 }
 
-fn point(trial: Trial, outcome: &Outcome, requests_per_operation: f64) -> Point {
+impl DiskLimit {
+    fn of(file: &WorkloadFile, load: &DiskLoad) -> Option<Self> {
+        let utilisation = load.utilisation.filter(|share| *share > 0.0)?;
+        let behind = load.backlog_utilisation.map_or(utilisation, |share| share.min(utilisation));
+        Some(Self {
+            capacity: file.rate / utilisation.midpoint(behind),
+            without_backlog: file.rate / utilisation,
+            with_backlog: file.rate / behind,
+            within_targets: file.rate / utilisation * file.targets.disk_utilisation,
+        })
+    }
+}
+
+fn point(trial: Trial, outcome: &Outcome) -> Point {
     let share_min = if trial.condition == Condition::Rebuild { REBUILD_GOODPUT_SHARE_MIN } else { GOODPUT_SHARE_MIN };
     Point {
         offered: trial.offered,
-        goodput: outcome.served_per_second / requests_per_operation,
+        goodput: outcome.served_per_second,
         failed_share: outcome.failed_share,
         is_served: outcome.failed_share <= FAILED_SHARE_MAX
             && outcome.served_per_second >= share_min * outcome.sent_per_second,
@@ -224,48 +222,75 @@ fn measure_latency(
     let is_repeated = |(trial, point): &&mut (Trial, Point)| {
         trial.scale > 1 && point.is_served && matches!(trial.condition, Condition::Healthy | Condition::NodeDown)
     };
-    let repeated: Vec<&mut (Trial, Point)> = points.iter_mut().filter(is_repeated).collect();
-    let outcomes =
-        work.map("latency", &repeated, |(trial, _)| Trial { scale: 1, is_short: true, ..*trial }.run(file, seed));
+    let repeated = points.iter_mut().filter(is_repeated);
+    let repeated: Vec<(Trial, &mut Point)> =
+        repeated.map(|(trial, point)| (trial.at_full_speed(file), point)).collect();
+    let outcomes = work.map("latency", &repeated, |(trial, _)| trial.run(file, seed));
     let mut unmeasured = 0;
-    for ((_, point), outcome) in repeated.into_iter().zip(outcomes) {
-        match outcome.transpose()? {
-            Some(Outcome { latency: Some(latency), failed_share: ..=FAILED_SHARE_MAX, .. }) => {
-                point.p99_micros = Some(latency.p99_micros);
-                point.is_p99_a_bound = false;
-            }
-            Some(_) => {}
-            None => unmeasured += 1,
-        }
+    for ((trial, point), outcome) in repeated.into_iter().zip(outcomes) {
+        let Some(outcome) = outcome.transpose()? else {
+            unmeasured += 1;
+            continue;
+        };
+        // Waits that do not depend on the machines, such as those for a hot key, only show at full speed.
+        point.failed_share = point.failed_share.max(outcome.failed_share);
+        point.is_served = point.failed_share <= FAILED_SHARE_MAX;
+        point.p99_micros = outcome.latency.map(|latency| latency.p99_micros);
+        point.is_p99_a_bound = trial.scale > 1;
     }
     Ok(unmeasured)
 }
 
-fn curve(file: &WorkloadFile, condition: Condition, points: Vec<Point>) -> Curve {
-    let peak = points.iter().max_by(|one, other| one.goodput.total_cmp(&other.goodput));
-    let busiest = peak.and_then(|peak| {
-        peak.utilisation.into_iter().zip(Meters::RESOURCES).max_by(|one, other| one.0.total_cmp(&other.0))
-    });
+fn curve(file: &WorkloadFile, condition: Condition, saturation: &Saturation, points: Vec<Point>) -> Curve {
     let p99_target = file.targets.p99_micros.filter(|_| matches!(condition, Condition::Healthy | Condition::NodeDown));
     let meets = |point: &&Point| {
-        point.is_served && p99_target.is_none_or(|target| point.p99_micros.is_some_and(|p99| p99 <= target))
+        point.is_served
+            && point.offered <= saturation.capacity()
+            && p99_target.is_none_or(|target| point.p99_micros.is_some_and(|p99| p99 <= target))
     };
+    let saturation = Some(saturation).filter(|_| condition != Condition::AfterPause);
     Curve {
         condition,
-        capacity: peak.map_or(0.0, |peak| peak.goodput),
-        bottleneck: busiest.filter(|(share, _)| *share >= SATURATED_MIN).map(|(_, resource)| resource),
+        capacity: saturation.map(Saturation::capacity),
+        bottleneck: saturation.and_then(Saturation::bottleneck),
         within_targets: points.iter().take_while(meets).last().map_or(0.0, |point| point.offered),
         points,
     }
 }
 
 impl Report {
-    fn set_limit(&mut self, file: &WorkloadFile) {
+    fn trials(&self, condition: Condition, saturation: &Saturation, healthy: &Saturation) -> Vec<Trial> {
+        let saturation = if saturation.goodput > 0.0 { saturation } else { healthy };
+        let capacity = saturation.capacity();
+        let mut loads: Vec<f64> = LOADS.iter().map(|share| (share * capacity).round().max(1.0)).collect();
+        loads.dedup();
+        loads.retain(|load| condition != Condition::AfterPause || *load < capacity);
+        // The verdict is about the file's own load, so that is measured too, in place of a neighbour.
+        if self.rate < capacity {
+            loads.retain(|load| (load - self.rate).abs() > 0.05 * capacity);
+            loads.insert(loads.partition_point(|load| *load < self.rate), self.rate);
+        }
+        // If the disks allow less than any of these, it matters whether that load meets the other targets.
+        if let Some(disk) = self.disk.filter(|disk| (1.0..loads[0]).contains(&disk.within_targets.ceil())) {
+            loads.insert(0, disk.within_targets.ceil());
+        }
+        let trial = |offered: f64| {
+            let scale = saturation.scale.min((offered / SIMULATED_LOAD_MIN) as u64).max(1);
+            Trial { condition, offered, scale, is_short: false }
+        };
+        loads.into_iter().map(trial).collect()
+    }
+
+    fn set_limits(&mut self, file: &WorkloadFile) {
         let counts = |curve: &&Curve| curve.condition == Condition::Healthy || !file.targets.tolerates.is_empty();
         let limits = self.curves.iter().filter(counts).map(|curve| (curve.within_targets, Some(curve.condition)));
-        let disk = self.disk_capacity.map(|capacity| (capacity * file.targets.disk_utilisation, None));
+        let disk = self.disk.map(|disk| (disk.within_targets, None));
         (self.sustainable, self.limited_by) =
             limits.chain(disk).min_by(|one, other| one.0.total_cmp(&other.0)).unwrap_or_default();
+        let healthy = self.curves.first().and_then(|curve| Some((curve.capacity?, curve.bottleneck)));
+        let disk = self.disk.map(|disk| (disk.capacity, Some("disk")));
+        (self.capacity, self.bottleneck) =
+            healthy.into_iter().chain(disk).min_by(|one, other| one.0.total_cmp(&other.0)).unwrap_or_default();
     }
 
     pub fn finding(&self) -> Finding {

@@ -4,39 +4,66 @@
 use super::*;
 
 fn file(machines: &str, workload: &str) -> WorkloadFile {
-    WorkloadFile::parse("w.yaml", &format!("machines: {{ {machines} }}\nworkload: {{ keys: 50, {workload} }}")).unwrap()
+    WorkloadFile::parse("w.yaml", &format!("machines: {{ {machines} }}\nworkload: {{ keys: 500, {workload} }}"))
+        .unwrap()
 }
 
-fn healthy(file: &WorkloadFile, offered: f64, scale: u64) -> Curve {
-    let trial = Trial { condition: Condition::Healthy, offered, scale, is_short: false };
-    curve(file, trial.condition, vec![point(trial, &trial.run(file, 1).unwrap(), 1.0)])
+fn capacity(file: &WorkloadFile) -> Saturation {
+    saturation::search(file, saturation::guess(file), 1, &Work::QUIET).unwrap().unwrap()
 }
 
 #[test]
 fn each_resource_saturates_where_arithmetic_says() {
-    // Three disks each log every write. Three links carry two copies of a write, and about 5/3 of a value that is read at quorum.
+    // Three disks each log every write. Three links, less 6.4% for TCP, carry two copies of a write, and one of a large value that
+    // is read. Four reads and a write take six copies, so well over 2,340 would mean that reads have displaced writes.
+    // The upper bounds allow 3% for concurrent writes of one key, which share their copies.
     for (machines, mix, resource, expected) in [
-        ("disk: 10MB/s, link: 1GB/s", "write", "disk", 850.0..1_000.0),
-        ("disk: 1GB/s, link: 10MB/s", "write", "link", 1_200.0..1_500.0),
-        ("link: 10MB/s", "read", "link", 1_200.0..3_000.0),
+        ("disk: 10MB/s, link: 1GB/s", "write: 1", "disk", 950.0..1_020.0),
+        ("disk: 1GB/s, link: 10MB/s", "write: 1", "link", 1_300.0..1_450.0),
+        ("link: 10MB/s", "read: 1", "link", 2_450.0..2_890.0),
+        ("link: 10MB/s", "read: 4, write: 1", "link", 2_000.0..2_410.0),
     ] {
-        let file = file(machines, &format!("value_bytes: 10kB, mix: {{ {mix}: 1 }}"));
-        let curve = healthy(&file, 1.3 * expected.end, 10);
-        assert!(curve.bottleneck == Some(resource) && expected.contains(&curve.capacity), "{machines}: {curve:?}");
+        let found = capacity(&file(machines, &format!("value_bytes: 10kB, mix: {{ {mix} }}")));
+        assert!(
+            found.bottleneck() == Some(resource) && expected.contains(&found.capacity()),
+            "{machines}, {mix}: {found:?}"
+        );
     }
 }
 
 #[test]
 fn slower_machines_saturate_at_the_same_scaled_load() {
-    let file = file("cores: 1, costs: { poll: 40us, message: 100us, engine_call: 100us }", "rate: 1");
-    let [full, slowed] = [1, 4].map(|scale| healthy(&file, 2_400.0, scale));
-    assert_eq!([full.bottleneck, slowed.bottleneck], [Some("CPU"); 2]);
-    assert!((slowed.capacity / full.capacity - 1.0).abs() < 0.15, "{full:?}\n{slowed:?}");
+    let file = file("cores: 0.5, costs: { poll: 20us, message: 50us, engine_call: 50us }", "rate: 1");
+    let [full, slowed] =
+        [1e3, 4e3].map(|expected| saturation::measure(&file, Condition::Healthy, expected, 1).unwrap());
+    assert_eq!([full, slowed].map(|found| (found.scale, found.bottleneck())), [(1, Some("CPU")), (4, Some("CPU"))]);
+    assert!((slowed.goodput / full.goodput - 1.0).abs() < 0.15, "{full:?}\n{slowed:?}");
+}
+
+#[test]
+fn a_workload_that_needs_every_replica_has_no_capacity_without_one() {
+    let file = file("link: 100kB/s", "value_bytes: 1kB, consistency: { read: all, write: all }");
+    assert_eq!(saturation::measure(&file, Condition::NodeDown, 60.0, 1).unwrap().goodput, 0.0);
+}
+
+#[test]
+fn a_high_rate_on_idle_machines_has_the_latency_of_a_low_one() {
+    let file = file("link: 10GB/s", "rate: 1");
+    let p99 = |offered: f64| {
+        let trial = Trial { condition: Condition::Healthy, offered, scale: 1, is_short: true };
+        trial.run(&file, 1).unwrap().latency.unwrap().p99_micros
+    };
+    let [low, high] = [500.0, 40_000.0].map(p99);
+    assert!(high < low * 3 / 2, "{low} us, and then {high} us");
 }
 
 #[test]
 fn the_lowest_limit_decides_and_a_missed_load_ends_the_range() {
-    let file = WorkloadFile::parse("w.yaml", "workload: { keys: 5, rate: 250 }\ntargets: { p99: 10ms }").unwrap();
+    let file = WorkloadFile::parse(
+        "w.yaml",
+        "cluster: { zones: { n1: a, n2: b, n3: c } }\nworkload: { keys: 5, rate: 250 }\ntargets: { p99: 10ms }",
+    )
+    .unwrap();
     let at = |offered: f64, p99_millis: u64| Point {
         offered,
         goodput: offered,
@@ -47,18 +74,23 @@ fn the_lowest_limit_decides_and_a_missed_load_ends_the_range() {
         utilisation: [0.1, 0.2, 0.9],
         rebuilding_share: 1.0,
     };
+    let found = Saturation { goodput: 400.0, utilisation: [0.1, 0.2, 1.0], ..Saturation::default() };
     let curves = vec![
-        curve(&file, Condition::Healthy, vec![at(100.0, 5), at(300.0, 9)]),
-        curve(&file, Condition::NodeDown, vec![at(100.0, 5), at(200.0, 11), at(300.0, 9)]),
+        curve(&file, Condition::Healthy, &found, vec![at(100.0, 5), at(300.0, 9), at(500.0, 9)]),
+        curve(&file, Condition::NodeDown, &found, vec![at(100.0, 5), at(200.0, 11), at(300.0, 9)]),
     ];
     let mut report = Report { rate: file.rate, curves, ..Report::default() };
-    report.set_limit(&file);
+    report.set_limits(&file);
+    assert_eq!((report.curves[0].within_targets, report.capacity, report.bottleneck), (300.0, 400.0, Some("CPU")));
     let advice = report.advice(&file, String::new());
     assert!(
         advice.recommendation.starts_with("Grow to about 8 nodes")
             && advice.recommendation.contains("with a node down")
     );
-    report.disk_capacity = Some(100.0);
-    report.set_limit(&file);
+    assert!(advice.steps[0].1.contains("n4 HOST:PORT --zone a\nstormglass cluster add n5 HOST:PORT --zone b"));
+    report.disk =
+        Some(DiskLimit { capacity: 100.0, without_backlog: 100.0, with_backlog: 100.0, within_targets: 70.0 });
+    report.set_limits(&file);
+    assert_eq!((report.capacity, report.bottleneck), (100.0, Some("disk")));
     assert_eq!((report.sustainable, report.limited_by, report.finding()), (70.0, None, Finding::Misses));
 }

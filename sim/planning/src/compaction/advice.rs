@@ -11,14 +11,15 @@ use crate::words::{percent, rounded};
 impl Report {
     pub fn advice(&self, file: &WorkloadFile, command: String) -> Advice {
         let steps = self.recommended.iter().map(|place| {
-            let cluster = &file.scenario.cluster;
-            let sizes = [cluster.memtable_bytes, cluster.memory_bytes.max(cluster.memtable_bytes)];
-            let [memtable, memory] = sizes.map(stormglass_harness::yaml::units::bytes_text);
-            let compaction = &self.choices[*place].compaction;
-            (
-                "Set this in each node's configuration, and restart the nodes one at a time:".to_string(),
-                format!("compaction: {compaction}\nmemtable_bytes: {memtable}\nmemory_bytes: {memory}"),
-            )
+            let mut settings = format!("compaction: {}", self.choices[*place].compaction);
+            // Defaults are left out, because they would replace sizes that the file does not know of.
+            if file.has_memory_settings {
+                let cluster = &file.scenario.cluster;
+                let sizes = [cluster.memtable_bytes, cluster.memory_bytes.max(cluster.memtable_bytes)];
+                let [memtable, memory] = sizes.map(stormglass_harness::yaml::units::bytes_text);
+                settings += &format!("\nmemtable_bytes: {memtable}\nmemory_bytes: {memory}");
+            }
+            ("Set this in each node's configuration, and restart the nodes one at a time:".to_string(), settings)
         });
         Advice {
             title: format!("Compaction for {}", file.scenario.name),
@@ -109,7 +110,7 @@ impl Report {
             heading: "Amplification",
             paragraphs: vec![format!(
                 "Write amplification includes the log. Space amplification is the peak size of the tables over the live data. \
-                 Compression leaves {} of a table, and the cache has {}.",
+                 Compression leaves {} of a table. The caches of the engine and the operating system have {}.",
                 percent(self.node.compression_ratio),
                 bytes(self.node.cache_bytes as f64)
             )],

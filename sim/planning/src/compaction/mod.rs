@@ -14,10 +14,9 @@ use engine::Options;
 use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 use reports::advice::Finding;
 use serde::Serialize;
-use stormglass_harness::runtime::Resources;
 use stormglass_tools::amplify::real::Measures;
 use stormglass_tools::amplify::sustained::{Sustained, measure_compressed, sustained};
-use stormglass_tools::amplify::{Distribution, Habits, Load, Workload};
+use stormglass_tools::amplify::{Arrivals, Distribution, Habits, Load, Pace, Workload, simulate_paced};
 
 use crate::file::WorkloadFile;
 use crate::skew;
@@ -35,6 +34,9 @@ const MEMTABLES_MIN: f64 = 200.0;
 
 /// The most memtables that a node's data may fill.
 const MEMTABLES_MAX: f64 = 100_000.0;
+
+/// A disk is saturated by offering it this many times what it sustains without a backlog.
+const OVERLOAD: f64 = 2.0;
 
 /// One strategy on one node.
 #[derive(Debug, Clone, Serialize)]
@@ -82,6 +84,17 @@ pub struct NodeLoad {
     pub cache_bytes: u64,
 }
 
+/// What the file's own strategy costs the disks.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct DiskLoad {
+    /// To logs and to tables, for one operation, on all nodes together.
+    pub(crate) written_bytes: [f64; 2],
+    /// At the file's rate; `None` for a disk without limits.
+    pub(crate) utilisation: Option<f64>,
+    /// The same if compactions have as large a backlog as the engine allows. They then merge more at a time.
+    pub(crate) backlog_utilisation: Option<f64>,
+}
+
 struct Model<'f> {
     file: &'f WorkloadFile,
     node: NodeLoad,
@@ -109,9 +122,36 @@ pub fn report(file: &WorkloadFile, work: &Work<'_>) -> Result<Report, String> {
     Ok(Report { finding, recommended, choices, unmeasured, node: model.node })
 }
 
-/// The cost of the file's own strategy; `None` if the time ran out.
-pub(crate) fn own_choice(file: &WorkloadFile, work: &Work<'_>) -> Result<Option<Choice>, String> {
-    Ok(Model::new(file)?.choice(&file.strategy, work))
+/// `None` if the time ran out.
+pub(crate) fn disk_load(file: &WorkloadFile, work: &Work<'_>) -> Result<Option<DiskLoad>, String> {
+    let has_limit = file.lowest_limit(|machine| machine.disk_bytes_per_second | machine.iops).is_some();
+    if !has_limit && file.disk_kilobyte_nanos.iter().all(|nanos| *nanos == [0; 2]) {
+        return Ok(Some(DiskLoad::default()));
+    }
+    (work.progress)("compaction", 0, 1);
+    let model = Model::new(file)?;
+    let Some(tree) = model.tree(&file.strategy, work) else { return Ok(None) };
+    let utilisation = model.cost(&file.strategy, &tree).utilisation;
+    let writes_per_second = model.node.writes_per_second;
+    let copies = writes_per_second * file.nodes() as f64 / file.rate;
+    let limit = utilisation.filter(|_| writes_per_second > 0.0).map(|share| writes_per_second / share);
+    let backlog = limit.map(|limit| model.cost(&file.strategy, &model.with_backlog(&tree, limit)));
+    Ok(Some(DiskLoad {
+        written_bytes: [log_bytes(file), tree.written_bytes].map(|bytes| bytes * copies),
+        utilisation,
+        backlog_utilisation: backlog.and_then(|choice| choice.utilisation),
+    }))
+}
+
+/// The key and the value of an average write or delete.
+fn user_bytes(file: &WorkloadFile) -> f64 {
+    let [_, writes, deletes] = file.shares();
+    file.key_bytes as f64 + file.value_bytes() * if deletes > 0.0 { writes / (writes + deletes) } else { 1.0 }
+}
+
+/// What that adds to a replica's write-ahead log.
+pub(crate) fn log_bytes(file: &WorkloadFile) -> f64 {
+    user_bytes(file) + ROW_OVERHEAD_BYTES as f64 + LOG_OVERHEAD_BYTES
 }
 
 fn strategies(own: &Strategy) -> Vec<Strategy> {
@@ -137,11 +177,6 @@ fn strategy_text(strategy: &Strategy) -> String {
         }
     }
     text
-}
-
-/// The lowest limit of any node.
-pub(crate) fn lowest_limit(file: &WorkloadFile, limit: fn(Resources) -> u64) -> Option<u64> {
-    file.scenario.cluster.nodes().map(|node| limit(file.scenario.load.resources(node))).filter(|limit| *limit > 0).min()
 }
 
 impl<'f> Model<'f> {
@@ -175,28 +210,59 @@ impl<'f> Model<'f> {
         let puts_a_memtable = measures.versions_a_memtable.max(measures.keys_a_memtable);
         let writes_a_memtable = 1.0 / ((1.0 - deletes) / puts_a_memtable + deletes / measures.tombstones_a_memtable);
         workload.overwrites = (3 * workload.keys).max((MEMTABLES_MIN * writes_a_memtable) as u64);
-        let memory_bytes = lowest_limit(file, |machine| machine.memory_bytes).unwrap_or(cluster.memory_bytes);
+        let memory_bytes = file.lowest_limit(|machine| machine.memory_bytes).unwrap_or(cluster.memory_bytes);
         let node = NodeLoad {
             keys: workload.keys,
             reads_per_second: file.rate * reads * replicas_read(file) as f64 / nodes,
             writes_per_second,
             compression_ratio,
-            disk_bytes_per_second: lowest_limit(file, |machine| machine.disk_bytes_per_second),
-            iops: lowest_limit(file, |machine| machine.iops),
+            disk_bytes_per_second: file.lowest_limit(|machine| machine.disk_bytes_per_second),
+            iops: file.lowest_limit(|machine| machine.iops),
             cache_bytes: memory_bytes.saturating_sub(cluster.memtable_bytes),
         };
         Ok(Self { file, node, workload, options, measures })
     }
 
     fn choice(&self, strategy: &Strategy, work: &Work<'_>) -> Option<Choice> {
+        Some(self.cost(strategy, &self.tree(strategy, work)?))
+    }
+
+    fn tree(&self, strategy: &Strategy, work: &Work<'_>) -> Option<Sustained> {
         let options = Options { strategy: strategy.clone(), ..self.options.clone() };
-        let tree = sustained(&self.workload, &options, &self.measures, &|| work.has_time())?;
+        sustained(&self.workload, &options, &self.measures, &|| work.has_time())
+    }
+
+    /// The file's own tree on a disk that keeps up with `writes_per_second`, and is offered more.
+    fn with_backlog(&self, tree: &Sustained, writes_per_second: f64) -> Sustained {
+        let options = Options { strategy: self.file.strategy.clone(), ..self.options.clone() };
+        let rate = (OVERLOAD * writes_per_second).ceil();
+        let moved_bytes = log_bytes(self.file) + tree.written_bytes + tree.read_bytes;
+        let pace =
+            Pace { disk_bytes_per_second: (rate / OVERLOAD * moved_bytes) as u64, arrivals: Arrivals::default() };
+        let traffic = |overwrites: u64| {
+            let workload = Workload { overwrites, rate: rate as u64, ..self.workload.clone() };
+            let ways = simulate_paced(&workload, &options, &self.measures, &pace).outcome.traffic;
+            [ways.values().map(|way| way.bytes_written).sum::<u64>(), ways.values().map(|way| way.bytes_read).sum()]
+        };
+        // The difference leaves out the time in which the data grows.
+        let overwrites = self.workload.overwrites;
+        let [early, all] = [overwrites / 3, overwrites].map(traffic);
+        let per_write =
+            |kind: usize| all[kind].saturating_sub(early[kind]) as f64 / (overwrites - overwrites / 3) as f64;
+        let mut behind = *tree;
+        behind.written_bytes = per_write(0);
+        behind.read_bytes = per_write(1);
+        behind
+    }
+
+    fn cost(&self, strategy: &Strategy, tree: &Sustained) -> Choice {
         let node = &self.node;
-        let key_bytes = self.file.key_bytes as f64;
-        let user_bytes = key_bytes + self.file.value_bytes() * (1.0 - self.workload.habits.deletes);
-        let written_bytes = user_bytes + ROW_OVERHEAD_BYTES as f64 + LOG_OVERHEAD_BYTES + tree.written_bytes;
-        let sequential_bytes = node.writes_per_second * (written_bytes + tree.read_bytes);
-        let disk_reads_per_read = self.disk_reads_per_read(&tree);
+        let written_bytes = log_bytes(self.file) + tree.written_bytes;
+        // Compactions read through the operating system's cache, which only a machine's memory shows.
+        let has_memory = self.file.lowest_limit(|machine| machine.memory_bytes).is_some();
+        let read_bytes = if has_memory && tree.peak_bytes <= node.cache_bytes { 0.0 } else { tree.read_bytes };
+        let sequential_bytes = node.writes_per_second * (written_bytes + read_bytes);
+        let disk_reads_per_read = self.disk_reads_per_read(tree);
         let disk_reads = node.reads_per_second * disk_reads_per_read;
         let bytes_per_second = sequential_bytes + disk_reads * self.block_bytes();
         let iops = sequential_bytes / SEQUENTIAL_BYTES + disk_reads * (self.block_bytes() / SEQUENTIAL_BYTES).ceil();
@@ -208,9 +274,9 @@ impl<'f> Model<'f> {
             (iops_share.is_some_and(|share| share > targets.disk_utilisation), "IOPS"),
             (targets.disk_bytes.is_some_and(|most| tree.peak_bytes > most), "space"),
         ];
-        Some(Choice {
+        Choice {
             compaction: strategy_text(strategy),
-            write_amplification: written_bytes / user_bytes,
+            write_amplification: written_bytes / user_bytes(self.file),
             space_amplification: tree.peak_bytes as f64 / tree.live_bytes.max(1) as f64,
             peak_bytes: tree.peak_bytes,
             sorted_runs: tree.runs,
@@ -219,7 +285,7 @@ impl<'f> Model<'f> {
             iops,
             utilisation: throughput_share.into_iter().chain(iops_share).reduce(f64::max),
             misses: misses.into_iter().filter(|(is_missed, _)| *is_missed).map(|(_, target)| target).collect(),
-        })
+        }
     }
 
     /// A block holds at least one entry.

@@ -12,7 +12,8 @@ fn file(machines: &str, workload: &str, targets: &str) -> WorkloadFile {
 }
 
 fn own(machines: &str, workload: &str) -> Choice {
-    own_choice(&file(machines, workload, ""), &Work::QUIET).unwrap().unwrap()
+    let file = file(machines, workload, "");
+    Model::new(&file).unwrap().choice(&file.strategy, &Work::QUIET).unwrap()
 }
 
 #[test]
@@ -39,6 +40,30 @@ fn reads_cost_iops_unless_they_are_cached() {
     // Half of 2,000 requests are reads, which ask two of three nodes. The cache holds 3% of the data.
     assert!((620.0..820.0).contains(&uniform.iops) && uniform.misses == ["IOPS"], "{uniform:?}");
     assert_eq!(own("memory: 1GB", "").disk_reads_per_read, 0.0);
+}
+
+#[test]
+fn compactions_read_from_the_disk_only_if_the_tables_exceed_the_memory() {
+    let [small, large] = ["memory: 50MB", "memory: 1GB"].map(|memory| own(memory, "mix: { write: 1 }"));
+    let written = 2_000.0 * 1_016.0 * large.write_amplification;
+    assert!(
+        (large.bytes_per_second / written - 1.0).abs() < 0.01 && small.bytes_per_second > 1.5 * written,
+        "{small:?}"
+    );
+}
+
+#[test]
+fn a_backlog_makes_compaction_cheaper() {
+    let load = disk_load(&file("disk: 10MB/s", "mix: { write: 1 }", ""), &Work::QUIET).unwrap().unwrap();
+    assert!((0.4..0.98).contains(&(load.backlog_utilisation.unwrap() / load.utilisation.unwrap())), "{load:?}");
+}
+
+#[test]
+fn a_recommendation_sets_memory_only_if_the_file_does() {
+    let steps = |file: &WorkloadFile| report(file, &Work::QUIET).unwrap().advice(file, String::new()).steps;
+    let plain = WorkloadFile::parse("w.yaml", "workload: { keys: 1k }").unwrap();
+    assert_eq!(steps(&plain)[0].1, "compaction: leveled,fanout=10");
+    assert!(steps(&file("", "", ""))[0].1.ends_with("memtable_bytes: 1MiB\nmemory_bytes: 4MiB"));
 }
 
 #[test]

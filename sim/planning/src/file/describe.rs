@@ -5,12 +5,19 @@ use reports::advice::{Section, bytes, duration};
 use stormglass_harness::load::MachinePlan;
 use stormglass_runner::scenario::Latency;
 
-use super::WorkloadFile;
+use super::{COST_NAMES, WorkloadFile};
 use crate::words::{percent, plural};
 
 impl WorkloadFile {
     pub(crate) fn section(&self) -> Section {
-        let machines: Vec<String> = self.scenario.load.machines.iter().map(machine).collect();
+        let machines: Vec<String> = self
+            .scenario
+            .load
+            .machines
+            .iter()
+            .zip(&self.disk_kilobyte_nanos)
+            .map(|(plan, nanos)| machine(plan, *nanos))
+            .collect();
         let facts = vec![
             ("requests", self.requests()),
             ("data", self.data()),
@@ -93,21 +100,25 @@ impl WorkloadFile {
     }
 }
 
-fn machine(plan: &MachinePlan) -> String {
+fn machine(plan: &MachinePlan, [log_nanos, table_nanos]: [u64; 2]) -> String {
     let resources = plan.resources;
-    let costs =
-        [resources.poll_micros, resources.message_micros, resources.kilobyte_micros, resources.engine_call_micros];
-    let [poll, message, kilobyte, engine_call] = costs.map(duration);
-    let cores = plural(resources.cores as usize, "core");
+    let nanos = [
+        resources.poll_micros,
+        resources.message_micros,
+        resources.kilobyte_micros,
+        resources.engine_call_micros,
+        log_nanos,
+        table_nanos,
+    ];
+    let cost = |(name, nanos): (&&str, u64)| format!("{} {} µs", name.replace('_', " "), nanos as f64 / 1e3);
+    let costs: Vec<String> = COST_NAMES.iter().zip(nanos).filter(|(_, nanos)| *nanos > 0).map(cost).collect();
+    let cores = format!("{} core{}", resources.cores as f64 / 1e3, if resources.cores == 1_000 { "" } else { "s" });
     let limits = [
         (resources.link_bytes_per_second, format!("link {}/s", bytes(resources.link_bytes_per_second as f64))),
         (resources.disk_bytes_per_second, format!("disk {}/s", bytes(resources.disk_bytes_per_second as f64))),
         (resources.iops, format!("{} IOPS", reports::count(resources.iops))),
         (resources.memory_bytes, format!("memory {}", bytes(resources.memory_bytes as f64))),
-        (
-            resources.cores,
-            format!("{cores} (poll {poll}, message {message}, kilobyte {kilobyte}, engine call {engine_call})"),
-        ),
+        (resources.cores, format!("{cores} ({})", costs.join(", "))),
     ];
     let limits: Vec<String> = limits.into_iter().filter(|(limit, _)| *limit > 0).map(|(_, text)| text).collect();
     let limits = if limits.is_empty() { "unlimited".to_string() } else { limits.join(", ") };

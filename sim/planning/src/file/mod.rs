@@ -10,6 +10,7 @@
 //! The scenario's own validation reads every key that the two formats share.
 
 mod describe;
+mod machines;
 mod read;
 mod targets;
 #[cfg(test)]
@@ -19,8 +20,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use engine::compaction::Strategy;
+use stormglass_harness::runtime::Resources;
 use stormglass_runner::scenario::{KeyDistribution, Scenario};
 
+pub use self::machines::COST_NAMES;
 pub use self::targets::{Domain, Targets};
 use crate::skew;
 use crate::source::{Format, Opened, Profile, Progress};
@@ -28,7 +31,13 @@ use crate::source::{Format, Opened, Profile, Progress};
 #[derive(Debug, Clone)]
 pub struct WorkloadFile {
     /// The cluster, the machines and the requests. Its rate, duration and keys are placeholders, which each simulation replaces.
+    /// Its machines have thousandths of cores, and costs in nanoseconds.
     pub scenario: Scenario,
+    /// For each entry of `machines`, the CPU time for 1,000 bytes that are written to the log, and to tables.
+    pub(crate) disk_kilobyte_nanos: Vec<[u64; 2]>,
+    pub(crate) has_default_costs: bool,
+    /// Whether the file sets the size of the memtable or of the engine's memory.
+    pub(crate) has_memory_settings: bool,
     /// The name that commands use.
     pub keyspace: String,
     /// The options that give `stormglass keyspace create` its kind.
@@ -89,6 +98,12 @@ impl WorkloadFile {
 
     pub(crate) fn nodes(&self) -> usize {
         self.scenario.cluster.node_count.into()
+    }
+
+    /// The lowest limit of any node; `None` if none has it.
+    pub(crate) fn lowest_limit(&self, limit: fn(Resources) -> u64) -> Option<u64> {
+        let limits = self.scenario.cluster.nodes().map(|node| limit(self.scenario.load.resources(node)));
+        limits.filter(|limit| *limit > 0).min()
     }
 
     pub(crate) fn data_centres(&self) -> usize {

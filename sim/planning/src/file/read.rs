@@ -7,6 +7,7 @@ use stormglass_harness::file;
 use stormglass_harness::yaml::{self, Checker, FieldPath, Flaw, Node, Note, Text, load, nearest, units, word};
 use stormglass_runner::scenario::{Scenario, WorkloadKind};
 
+use super::machines::Processor;
 use super::{Targets, WorkloadFile};
 use crate::source::{KEY_BYTES_DEFAULT, Profile};
 
@@ -17,7 +18,7 @@ const KEY_BYTES_MAX: u64 = 1_000;
 
 /// For each map: the keys that count, and those that only a test uses.
 const TOP: (&[&str], &[&str]) = (
-    &["name", "about", "seed", "cluster", "network", "disk", "machines", "workload", "load", "targets"],
+    &["name", "about", "seed", "cluster", "network", "disk", "machines", "workload", "load", "targets", "calibration"],
     &[
         "generated",
         "clocks",
@@ -58,33 +59,36 @@ const FRAME: &str = "{ about: A simulation for a report., operator: { backups: f
 type Sources<'s> = &'s dyn Fn(&str) -> Result<Profile, String>;
 
 pub(super) fn read(name: &str, text: &str, sources: Sources<'_>) -> Result<WorkloadFile, String> {
+    if text.trim().is_empty() {
+        return Err(format!("{name}: the file is empty; it needs at least `workload: {{ keys: 10M }}`"));
+    }
     file::parse(name, text, |tree| convert(name, tree, sources)).map_err(|error| error.to_string())
 }
 
 /// A map of the file, whose keys are taken out one by one.
-struct Map {
-    path: FieldPath,
-    entries: Vec<(String, Node)>,
+pub(super) struct Map {
+    pub(super) path: FieldPath,
+    pub(super) entries: Vec<(String, Node)>,
 }
 
 #[derive(Default)]
-struct Reader {
-    checker: Checker,
+pub(super) struct Reader {
+    pub(super) checker: Checker,
     unused: Vec<String>,
-    notes: Vec<String>,
+    pub(super) notes: Vec<String>,
 }
 
 impl Map {
-    fn take(&mut self, key: &str) -> Option<Node> {
+    pub(super) fn take(&mut self, key: &str) -> Option<Node> {
         let place = self.entries.iter().position(|(name, _)| name == key)?;
         Some(self.entries.remove(place).1).filter(|node| *node != Node::Null)
     }
 
-    fn get(&self, key: &str) -> Option<&Node> {
+    pub(super) fn get(&self, key: &str) -> Option<&Node> {
         self.entries.iter().find(|(name, node)| name == key && *node != Node::Null).map(|(_, node)| node)
     }
 
-    fn set(&mut self, key: &str, node: Node) {
+    pub(super) fn set(&mut self, key: &str, node: Node) {
         self.take(key);
         self.entries.push((key.to_string(), node));
     }
@@ -103,7 +107,7 @@ fn tree(text: &str) -> Node {
     load::tree(text).expect("this program writes valid YAML")
 }
 
-fn invalid(message: String) -> Flaw {
+pub(super) fn invalid(message: String) -> Flaw {
     Flaw::Unshaped { message }
 }
 
@@ -120,7 +124,9 @@ fn convert(name: &str, file: &Node, sources: Sources<'_>) -> Result<WorkloadFile
     let keyspace = reader.value(&mut workload, "keyspace", keyspace_name);
     let expires = reader.value(&mut workload, "expires", |text| parse_duration(text).map_err(invalid));
     let mut cluster = reader.submap(&mut top, "cluster");
+    let has_memory_settings = cluster.get("memtable_bytes").or(cluster.get("memory_bytes")).is_some();
     let strategy = reader.cluster(&mut cluster);
+    let processors = reader.processors(&mut top);
     let mut load = reader.submap(&mut top, "load");
     reader.drop_unused(&mut load, &["spikes"]);
     let targets = top.take("targets");
@@ -140,8 +146,16 @@ fn convert(name: &str, file: &Node, sources: Sources<'_>) -> Result<WorkloadFile
     if !unused.is_empty() {
         notes.push(format!("These keys direct a test, and no report uses them: {}.", unused.join(", ")));
     }
+    let machines = scenario.load.machines.iter_mut().zip(&processors);
+    let disk_kilobyte_nanos = machines.map(|(machine, processor)| processor.apply(machine)).collect();
+    if !has_memory_settings {
+        fit_engine_to_memory(&mut scenario);
+    }
     Ok(WorkloadFile {
         scenario,
+        disk_kilobyte_nanos,
+        has_default_costs: processors.iter().any(Processor::has_default_costs),
+        has_memory_settings,
         keyspace: keyspace.unwrap_or_else(|| "app".to_string()),
         kind_options,
         rate: rate as f64,
@@ -167,11 +181,16 @@ impl Reader {
         Map { path, entries: Vec::new() }
     }
 
-    fn submap(&mut self, parent: &mut Map, key: &str) -> Map {
+    pub(super) fn submap(&mut self, parent: &mut Map, key: &str) -> Map {
         self.map(parent.take(key), parent.path.key(key))
     }
 
-    fn value<T>(&mut self, map: &mut Map, key: &str, parse: impl FnOnce(&str) -> Result<T, Flaw>) -> Option<T> {
+    pub(super) fn value<T>(
+        &mut self,
+        map: &mut Map,
+        key: &str,
+        parse: impl FnOnce(&str) -> Result<T, Flaw>,
+    ) -> Option<T> {
         let text: Text = yaml::value(&map.take(key)?, &map.path.key(key), &mut self.checker.notes)?;
         self.checker.parsed(&text, parse)
     }
@@ -182,7 +201,7 @@ impl Reader {
     }
 
     /// Leaves only the keys that count, and refuses unknown ones.
-    fn sort_keys(&mut self, map: &mut Map, (valid, unused): (&[&'static str], &[&str])) {
+    pub(super) fn sort_keys(&mut self, map: &mut Map, (valid, unused): (&[&'static str], &[&str])) {
         self.drop_unused(map, unused);
         for (key, _) in map.entries.extract_if(.., |(key, _)| !valid.contains(&key.as_str())) {
             let place = if map.path.is_root() { "the workload file".to_string() } else { map.path.to_string() };
@@ -258,6 +277,15 @@ impl Reader {
         cluster.set_defaults(tree(CLUSTER_DEFAULTS));
         strategy.unwrap_or_default()
     }
+}
+
+/// As a node does under a memory limit: the engine takes at most a quarter of it, and a memtable a quarter of that.
+fn fit_engine_to_memory(scenario: &mut Scenario) {
+    let limits = scenario.cluster.nodes().map(|node| scenario.load.resources(node).memory_bytes);
+    let Some(memory_bytes) = limits.filter(|bytes| *bytes > 0).min() else { return };
+    let cluster = &mut scenario.cluster;
+    cluster.memory_bytes = cluster.memory_bytes.min(memory_bytes / 4);
+    cluster.memtable_bytes = cluster.memtable_bytes.min(cluster.memory_bytes / 4);
 }
 
 fn count(text: &str, most: u64) -> Result<u64, Flaw> {

@@ -51,6 +51,30 @@ fn a_scenario_is_a_workload_file_whose_test_keys_are_named() {
 }
 
 #[test]
+fn a_calibration_gives_the_defaults_of_every_machine() {
+    let calibration = "calibration: { cores: 8, sync: 3ms, costs: { poll: 0.25us, kilobyte: 0, log_kilobyte: 1.5us } }";
+    let machines = "machines: [{ link: 1MB }, { nodes: [n2], cores: 0.15, costs: { poll: 400ns } }]";
+    let file = parse(&format!("workload: {{ keys: 5, rate: 1, value_bytes: 20 }}\n{machines}\n{calibration}")).unwrap();
+    let processors = file.scenario.load.machines.iter().map(|machine| machine.resources);
+    let processors: Vec<_> =
+        processors.map(|cpu| (cpu.cores, cpu.poll_micros, cpu.message_micros, cpu.kilobyte_micros)).collect();
+    assert_eq!(processors, [(8_000, 250, 5_000, 0), (150, 400, 5_000, 0)]);
+    assert_eq!(
+        (&file.disk_kilobyte_nanos[..], file.scenario.disk.latency.median_micros),
+        (&[[1_500, 0]; 2][..], 3_000)
+    );
+    assert_eq!(file.notes, ["machines[1].costs overrides the calibration's."]);
+    let alone = parse(&format!("workload: {{ keys: 5 }}\n{calibration}")).unwrap();
+    assert_eq!((alone.lowest_limit(|machine| machine.cores), alone.has_default_costs), (Some(8_000), false));
+}
+
+#[test]
+fn a_small_machine_has_a_small_engine() {
+    let cluster = parse("workload: { keys: 5 }\nmachines: { memory: 256MiB }").unwrap().scenario.cluster;
+    assert_eq!((cluster.memory_bytes, cluster.memtable_bytes), (64 << 20, 16 << 20));
+}
+
+#[test]
 fn a_wrong_file_is_refused_with_its_line_and_cause() {
     for (text, cause) in [
         ("workload: { keys: 1B }", "write 1G for billions"),
@@ -67,6 +91,11 @@ fn a_wrong_file_is_refused_with_its_line_and_cause() {
         ("workload: { keys: 5, keyspace: 'a; reboot' }", "not a keyspace's name"),
         ("workload: { keys: 5, target: settings }", "a report takes"),
         ("workload:\n  from: gone.csv", "w.yaml:2: workload.from: cannot be read: no such file"),
+        ("workload: { keys: 5 }\nmachines: { cores: 0 }", "w.yaml:2: machines.cores: '0' is not a number from 0.01"),
+        ("workload: { keys: 5 }\nmachines: { costs: { poll: 1us } }", "costs need `cores`"),
+        ("workload: { keys: 5 }\nmachines: { cores: 1, costs: { poll: 2s } }", "machines.costs.poll"),
+        ("workload: { keys: 5 }\ncalibration: { costs: { pol: 1us } }", "did you mean 'poll'?"),
+        ("\n", "it needs at least `workload"),
         ("workload: [5]", "expected a map"),
     ] {
         let error = parse(text).unwrap_err();
