@@ -166,8 +166,9 @@ impl Report {
         let text = format!(
             "The chance that a read through any node misses a write, in a healthy cluster of {} (Bailis and others, \
              \"Probabilistically Bounded Staleness\"). A partition or a slow replica makes reads stale for as long as it lasts. \
-             Settings whose quorums always meet have no curve.",
-            plural(file.nodes(), "node")
+             Settings whose quorums always meet have no curve. Each point has at least {} reads.",
+            plural(file.nodes(), "node"),
+            super::staleness::POINT_READS_MIN
         );
         (!plots.is_empty()).then(|| Section {
             heading: "Staleness",
@@ -181,7 +182,7 @@ impl Report {
     fn uncertainty(&self, file: &WorkloadFile) -> Section {
         let mut notes = vec![
             format!(
-                "Latencies are simulated at {} requests a second, half of them writes, from the file's network and disk latencies. \
+                "Latencies are simulated at a light load of {} requests a second, half of them writes, with the file's network and disks. \
                  Each client is next to its coordinator, so add the round trip of yours. \
                  `storm report capacity` shows what load adds.",
                 runs::rate(file)

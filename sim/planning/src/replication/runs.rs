@@ -1,30 +1,38 @@
 //! Simulates one setting: its latency when healthy, its service after a tolerated loss, and the writes that a lost disk takes.
 //!
 //! ```text
-//!   0 s ── healthy ── 4 s ══ the tolerated nodes are down ══ 7 s ── 8 s ─ a node is cut off, and then loses its disk ─ 9 s
+//!   healthy, for 4 s or more ═╡ the tolerated nodes are down for 3 s ╞═ 1 s ─ a node is cut off, and then loses its disk ─ the end
 //! ```
 
 use std::collections::BTreeSet;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use cluster::world::NodeId;
 use serde::Serialize;
 use stormglass_check::history::{Operation, OperationKind};
-use stormglass_runner::scenario::{PerKind, Scenario};
+use stormglass_runner::scenario::{PerKind, Scenario, time_text};
 
 use super::quorums::Quorums;
 use crate::file::{WorkloadFile, with_faults};
 
-const HEALTHY_MICROS: Range<u64> = 200_000..3_500_000;
-/// It ends a request timeout before the nodes return.
-const DEGRADED_MICROS: Range<u64> = 4_200_000..5_900_000;
-const DURATION_MICROS: u64 = 9_000_000;
+const SETTLING_MICROS: u64 = 200_000;
+const HEALTHY_MICROS: RangeInclusive<u64> = 4_000_000..=200_000_000;
+/// The healthy time is longer if it would have fewer requests.
+const REQUESTS_MIN: u64 = 200;
+
+/// These count from the end of the healthy time. The first ends a request timeout before the nodes return.
+const DEGRADED_MICROS: Range<u64> = 200_000..1_900_000;
+const DISK_LOSS_MICROS: u64 = 4_000_000;
+const FAULTS_MICROS: u64 = 5_000_000;
 
 /// The highest rate that is simulated, in operations and in bytes of values.
 const RATE_MAX: f64 = 400.0;
 const BYTES_PER_SECOND_MAX: f64 = 4e6;
 const RATE_MIN: f64 = 20.0;
 const KEYS_MAX: u64 = 200;
+
+/// Besides a value, the messages of a request have about this size.
+const REQUEST_BYTES: f64 = 200.0;
 
 /// What the runs of a setting saw.
 #[derive(Debug, Clone, Default)]
@@ -79,8 +87,24 @@ impl Samples {
     }
 }
 
+/// The rate of requests that keeps links and disks about a quarter busy, with any setting.
+pub(super) fn light_rate(file: &WorkloadFile) -> f64 {
+    let limits = [
+        file.lowest_limit(|machine| machine.link_bytes_per_second),
+        file.lowest_limit(|machine| machine.disk_bytes_per_second),
+    ];
+    let rate = |limit: u64| limit as f64 / (2.0 * (file.value_bytes() + REQUEST_BYTES));
+    limits.into_iter().flatten().min().map_or(f64::INFINITY, rate)
+}
+
+/// The simulated mix is not the file's, so it must not saturate anything.
 pub(super) fn rate(file: &WorkloadFile) -> u64 {
-    file.rate.min(RATE_MAX).min(BYTES_PER_SECOND_MAX / file.value_bytes()).max(RATE_MIN) as u64
+    let wanted = file.rate.min(RATE_MAX).min(BYTES_PER_SECOND_MAX / file.value_bytes()).max(RATE_MIN);
+    wanted.min(light_rate(file)).max(1.0) as u64
+}
+
+fn healthy_micros(file: &WorkloadFile) -> u64 {
+    (REQUESTS_MIN * 1_000_000 / rate(file)).clamp(*HEALTHY_MICROS.start(), *HEALTHY_MICROS.end())
 }
 
 /// The nodes of the widest tolerated loss.
@@ -104,15 +128,16 @@ pub(super) fn scenario(file: &WorkloadFile, quorums: Quorums) -> Result<Scenario
     quorums.apply(&mut scenario);
     scenario.load.retries = 0;
     scenario.workload.client_count = 4 * u32::from(scenario.cluster.node_count);
-    scenario.workload.duration_micros = DURATION_MICROS;
+    scenario.workload.duration_micros = healthy_micros(file) + FAULTS_MICROS;
     scenario.workload.operations_per_second = rate(file);
     // Both percentiles need samples, however rare one kind is.
     scenario.workload.mix = PerKind { read: 50, write: 50, delete: 0 };
-    let crash = |node: &NodeId| format!("{{ at: 4s, crash: {{ node: {node}, down: 3s }} }}");
+    let at = |micros: u64| time_text(healthy_micros(file) + micros);
+    let crash = |node: &NodeId| format!("{{ at: {}, crash: {{ node: {node}, down: 3s }} }}", at(0));
     let mut faults: Vec<String> = victims(file).iter().map(crash).collect();
     if loses_a_disk(file, quorums) {
-        faults.push("{ at: 8s, for: 300ms, isolate: { node: n1 } }".to_string());
-        faults.push("{ at: 8300ms, wipe: { node: n1, down: 300ms } }".to_string());
+        faults.push(format!("{{ at: {}, for: 300ms, isolate: {{ node: n1 }} }}", at(DISK_LOSS_MICROS)));
+        faults.push(format!("{{ at: {}, wipe: {{ node: n1, down: 300ms }} }}", at(DISK_LOSS_MICROS + 300_000)));
     }
     with_faults(&scenario, &faults)
 }
@@ -126,15 +151,20 @@ pub(super) fn run(file: &WorkloadFile, quorums: Quorums, seed: u64) -> Result<Sa
     let victims: Vec<String> = victims(file).iter().map(ToString::to_string).collect();
     let lost_writes = loses_a_disk(file, quorums).then_some(measured.ever_lost_writes.anomalies.len() as u64);
     let mut samples = Samples { lost_writes, runs: 1, ..Samples::default() };
+    let faults_at = healthy_micros(file);
+    // Requests that are in flight when the nodes stop are not healthy ones.
+    let healthy =
+        SETTLING_MICROS..faults_at - file.scenario.cluster.coordinator_timeout_micros.clamp(500_000, faults_at / 2);
+    let degraded = faults_at + DEGRADED_MICROS.start..faults_at + DEGRADED_MICROS.end;
     for operation in operations {
         let is_read = operation.kind == OperationKind::Read && !measured.declined.contains(&operation.id);
-        if HEALTHY_MICROS.contains(&operation.invoked_micros) {
+        if healthy.contains(&operation.invoked_micros) {
             match latency_micros(operation) {
                 Some(micros) if is_read => samples.read_micros.push(micros),
                 Some(micros) => samples.write_micros.push(micros),
                 None => samples.failed += 1,
             }
-        } else if DEGRADED_MICROS.contains(&operation.invoked_micros)
+        } else if degraded.contains(&operation.invoked_micros)
             && !victims.is_empty()
             && !victims.contains(&operation.coordinator)
         {

@@ -17,16 +17,21 @@ use stormglass_check::history::{History, OperationKind, Outcome};
 use stormglass_runner::scenario::{ListedOperation, Scenario};
 
 use super::quorums::Quorums;
+use super::runs::light_rate;
 use crate::file::WorkloadFile;
 
 const WRITES_PER_RUN: u64 = 300;
 const READS_PER_WRITE: u64 = 6;
 const CLIENTS_PER_NODE: u64 = 16;
 const POINTS: u64 = 12;
-const POINT_READS_MIN: u64 = 40;
+/// A range of ages with fewer reads joins the next.
+pub(super) const POINT_READS_MIN: u64 = 100;
+const LIGHT_GAP_MICROS_MAX: u64 = 2_000_000;
 const GAP_MICROS: RangeInclusive<u64> = 10_000..=200_000;
-/// Larger values would cost memory, and the curve is mostly one of latencies.
+/// Larger values would cost memory. Links and disks are slowed instead, so that a value takes as long.
 const VALUE_BYTES_MAX: f64 = 16_384.0;
+/// That leaves room for heartbeats.
+const SLOWED_BYTES_PER_SECOND_MIN: u64 = 50_000;
 
 /// The reads of one write: the time since its acknowledgement, and whether they missed it.
 pub(super) type Trial = Vec<(u64, bool)>;
@@ -47,12 +52,30 @@ pub(super) fn horizon_micros(file: &WorkloadFile) -> u64 {
     let Scenario { network, disk, .. } = &file.scenario;
     let links = network.links.iter().filter_map(|link| link.latency).chain([network.latency]);
     let slowest = links.map(|latency| latency.p99_micros).max().unwrap_or(0);
-    (3 * (slowest + disk.latency.p99_micros) / 2).clamp(1_000, 10_000_000)
+    let micros = |limit: Option<u64>| limit.map_or(0, |limit| (file.value_bytes() * 1e6 / limit as f64) as u64);
+    // The copies share the coordinator's link with each other, and with the replies to reads.
+    let sending = micros(file.lowest_limit(|machine| machine.link_bytes_per_second)) * (file.nodes() as u64 + 1).min(6);
+    let writing = micros(file.lowest_limit(|machine| machine.disk_bytes_per_second));
+    (3 * (slowest + disk.latency.p99_micros + sending + writing) / 2).clamp(1_000, 10_000_000)
 }
 
 /// The chance only falls with age, so younger reads give an upper bound for the target's age.
 fn ages_of_target(file: &WorkloadFile) -> RangeInclusive<u64> {
     file.targets.stale_micros * 3 / 4..=file.targets.stale_micros
+}
+
+/// Returns the size of the values that stand for the file's on these machines.
+fn shrink_values(file: &WorkloadFile, scenario: &mut Scenario) -> u32 {
+    let mut share = (VALUE_BYTES_MAX / file.value_bytes()).min(1.0);
+    if let Some(link) = file.lowest_limit(|machine| machine.link_bytes_per_second) {
+        share = share.max(SLOWED_BYTES_PER_SECOND_MIN as f64 / link as f64).min(1.0);
+    }
+    for machine in scenario.load.machines.iter_mut().map(|plan| &mut plan.resources) {
+        for limit in [&mut machine.link_bytes_per_second, &mut machine.disk_bytes_per_second] {
+            *limit = (*limit as f64 * share).ceil() as u64;
+        }
+    }
+    (file.value_bytes() * share).round() as u32
 }
 
 /// `write_micros` is how long a write usually takes, by which the reads are timed.
@@ -63,12 +86,14 @@ pub(super) fn run(file: &WorkloadFile, quorums: Quorums, write_micros: u64, seed
     let nodes = file.nodes() as u64;
     // Writes that queued behind each other at a disk would not be independent.
     let gap_micros = (4 * scenario.disk.latency.p99_micros).clamp(*GAP_MICROS.start(), *GAP_MICROS.end());
+    let light_micros = ((READS_PER_WRITE + 1) as f64 * 1e6 / light_rate(file)) as u64;
+    let gap_micros = gap_micros.max(light_micros.min(LIGHT_GAP_MICROS_MAX));
+    let value_bytes = shrink_values(file, &mut scenario);
     let horizon = horizon_micros(file);
     let target = ages_of_target(file);
     let mut rng = Rng::from_seed(seed).fork("staleness");
     let mut operations = Vec::new();
     for key in 0..WRITES_PER_RUN {
-        let value_bytes = file.value_bytes().min(VALUE_BYTES_MAX) as u32;
         let write = ListedOperation {
             at_micros: key * gap_micros,
             client: 0,
@@ -137,10 +162,16 @@ fn point(trials: &[Trial], ages: &RangeInclusive<u64>) -> Option<Point> {
 
 pub(super) fn curve(file: &WorkloadFile, trials: &[Trial]) -> Vec<Point> {
     let edge = |step: u64| horizon_micros(file) * step * step / (POINTS * POINTS);
-    (0..POINTS)
-        .filter_map(|step| point(trials, &(edge(step)..=edge(step + 1) - 1)))
-        .filter(|point| point.reads >= POINT_READS_MIN)
-        .collect()
+    let mut points = Vec::new();
+    let mut youngest = 0;
+    for step in 1..=POINTS {
+        let point = point(trials, &(youngest..=edge(step) - 1));
+        if let Some(point) = point.filter(|point| point.reads >= POINT_READS_MIN) {
+            points.push(point);
+            youngest = edge(step);
+        }
+    }
+    points
 }
 
 /// `None` if the target allows no stale read.

@@ -29,7 +29,7 @@ fn draw_sync_micros(rng: &mut Rng) -> f64 {
 /// The WARS model. Each replica has a delay for the Write, its Acknowledgement, the Read and its reSponse. A write commits with the
 /// `writes`-th acknowledgement, and a read is stale if it reached each of the first `reads` responders before the write did.
 fn wars(replicas: usize, (reads, writes): (usize, usize), age_micros: f64, rng: &mut Rng) -> f64 {
-    const TRIALS: u32 = 4_000;
+    const TRIALS: u32 = 20_000;
     let mut stale = 0;
     for _ in 0..TRIALS {
         let stored: Vec<f64> = (0..replicas).map(|_| HOP_MICROS + draw_sync_micros(rng)).collect();
@@ -49,12 +49,13 @@ fn the_staleness_curve_agrees_with_the_wars_model() {
     let text = "network: { latency: 50us }\ndisk: { latency: { median: 5ms, p99: 40ms } }\nworkload: { keys: 9 }";
     let file = WorkloadFile::parse("w.yaml", text).unwrap();
     let mut rng = Rng::from_seed(7);
+    let runs = if std::env::var_os("THOROUGH").is_some() { 20 } else { 3 };
     for (reads, writes) in [(1, 1), (1, 2), (2, 1)] {
         let quorums = Quorums { replication: 3, read: Level::Number(reads), write: Level::Number(writes) };
         let trials: Vec<Trial> =
-            (1..=2).flat_map(|seed| staleness::run(&file, quorums, 4_000, seed).unwrap()).collect();
+            (1..=runs).flat_map(|seed| staleness::run(&file, quorums, 4_000, seed).unwrap()).collect();
         let curve = staleness::curve(&file, &trials);
-        assert!(curve.len() >= 10 && curve.iter().any(|point| point.stale_share > 0.15), "{curve:?}");
+        assert!(curve.len() >= 10 && curve[0].stale_share > 0.15, "{curve:?}");
         let mut error_sum = 0.0;
         for point in &curve {
             let expected = wars(3, (reads.into(), writes.into()), point.age_micros as f64, &mut rng);
@@ -64,6 +65,7 @@ fn the_staleness_curve_agrees_with_the_wars_model() {
                 (point.stale_share - expected).abs() <= margin,
                 "{quorums}: {point:?}, but the model has {expected}"
             );
+            println!("{quorums} after {} us: {:.3}, model {expected:.3}", point.age_micros, point.stale_share);
             error_sum += point.stale_share - expected;
         }
         assert!((error_sum / curve.len() as f64).abs() < 0.015, "{quorums}: the errors sum to {error_sum}");
@@ -87,10 +89,27 @@ fn a_distant_quorum_gives_way_to_the_staleness_and_loss_that_the_targets_allow()
     assert_eq!(chosen.quorums.to_string(), "3 one/one");
     assert_eq!(chosen.degraded_served_share, Some(1.0));
     // Two of three nodes are 30 ms away from the write.
-    assert!((0.5..0.8).contains(&chosen.staleness[3].stale_share), "{:?}", chosen.staleness);
+    assert!((0.5..0.8).contains(&chosen.staleness[1].stale_share), "{:?}", chosen.staleness);
     let own = &report.choices[0];
     assert!(own.misses == ["p99"] && own.writes.unwrap().p50_micros >= 60_000 && own.lost_writes == Some(0), "{own:?}");
     assert!(report.advice(&file, String::new()).recommendation.ends_with("may then lose recent writes."));
+}
+
+#[test]
+fn large_values_on_a_slow_link_are_measured_without_overloading_it() {
+    let text = "machines: { link: 1MB/s }\nworkload: { keys: 9, rate: 2, value_bytes: 100kB }";
+    let file = WorkloadFile::parse("w.yaml", text).unwrap();
+    let quorums = Quorums { replication: 3, read: Level::ONE, write: Level::ONE };
+    let samples = runs::run(&file, Quorums { write: Level::Quorum, ..quorums }, 1).unwrap();
+    let writes = Latency::of(&samples.write_micros).unwrap();
+    // Two copies share the link for 200 ms.
+    assert!(
+        samples.failed == 0 && writes.requests > 70 && (190_000..260_000).contains(&writes.p50_micros),
+        "{writes:?}"
+    );
+    let curve = staleness::curve(&file, &staleness::run(&file, quorums, 200, 1).unwrap());
+    let after = |micros: u64| curve.iter().find(|point| point.age_micros > micros).unwrap().stale_share;
+    assert!(after(80_000) > 0.5 && after(450_000) < 0.1, "{curve:?}");
 }
 
 #[test]
