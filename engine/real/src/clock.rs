@@ -23,11 +23,14 @@ fn zero() -> SystemInstant {
     *ZERO.get_or_init(SystemInstant::now)
 }
 
+fn instant_of(reading: SystemInstant) -> Instant {
+    // 2^64 nanoseconds are 584 years of uptime.
+    Instant::from_nanos(reading.saturating_duration_since(zero()).as_nanos() as u64)
+}
+
 impl Clock for RealClock {
     fn now(&self) -> Instant {
-        let zero = zero();
-        // 2^64 nanoseconds are 584 years of uptime.
-        Instant::from_nanos(SystemInstant::now().saturating_duration_since(zero).as_nanos() as u64)
+        instant_of(SystemInstant::now())
     }
 
     fn wall(&self) -> WallTime {
@@ -38,14 +41,15 @@ impl Clock for RealClock {
 
     async fn sleep_until(&self, deadline: Instant) {
         loop {
-            let remaining = deadline.saturating_since(self.now());
+            let now = SystemInstant::now();
+            let remaining = deadline.saturating_since(instant_of(now));
             if remaining.is_zero() {
                 return;
             }
             let timer = {
                 // A thread outside a runtime uses the standalone runtime's timer.
                 let _runtime = Handle::try_current().is_err().then(|| standalone_runtime().enter());
-                tokio::time::sleep(remaining)
+                tokio::time::sleep_until((now + remaining).into())
             };
             timer.await;
         }

@@ -7,6 +7,7 @@
 //!   buggify                   rare but legal behaviour          contract   checks that an implementation keeps the guarantees
 //!   observer                  probes, invariants and limits     quantity   sizes and counts with units
 //!   any                       type-erased worlds, for code that is compiled once
+//!   transient                 small buffers that share an allocation
 //! ```
 //!
 //! Each trait documents what it does and does not guarantee. Only optional optimisations have a default body, so an incomplete
@@ -26,6 +27,8 @@ pub mod rng;
 #[doc(hidden)]
 pub mod send_queue;
 pub mod tasks;
+#[doc(hidden)]
+pub mod transient;
 
 pub use any::{AnyClusterWorld, AnyWorld};
 pub use buggify::{Buggify, linger};

@@ -27,7 +27,7 @@ pub use future::BoxFuture;
 pub use network::AnyNetwork;
 pub use tasks::{AnyTaskHandle, AnyTasks};
 
-use crate::{Buggify, ClusterWorld, Rng, World};
+use crate::{Buggify, ClusterWorld, Rng, Tasks, World};
 
 /// A [`World`] of any type. Cloning it increments one reference count.
 #[derive(Clone)]
@@ -113,6 +113,18 @@ impl AnyClusterWorld {
     pub fn wrap(world: impl ClusterWorld) -> Self {
         let network = AnyNetwork::new(world.network().clone());
         Self(Arc::new(ClusterParts { network, world: AnyWorld::new(world) }))
+    }
+
+    /// Starts a task that serves requests. Nobody joins it, and it [reads the clock once in each poll](AnyClock::read_once_per_poll).
+    #[doc(hidden)]
+    pub fn spawn_request(&self, name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
+        self.tasks().spawn_detached(name, self.clock().read_once_per_poll(future));
+    }
+
+    /// The same for one that probably never waits: see [`Tasks::spawn_eager`].
+    #[doc(hidden)]
+    pub fn spawn_brief_request(&self, name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
+        Tasks::spawn_eager(self.tasks(), name, self.clock().read_once_per_poll(future));
     }
 }
 

@@ -26,6 +26,12 @@ impl AnyTasks {
             None => Self(Arc::new(tasks)),
         }
     }
+
+    /// Like `spawn`, without the handle and its allocation.
+    #[doc(hidden)]
+    pub fn spawn_detached(&self, name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
+        self.0.spawn_detached(name, Box::pin(future));
+    }
 }
 
 impl Tasks for AnyTasks {
@@ -93,6 +99,7 @@ impl<T: Send + 'static> TaskHandle<T> for AnyTaskHandle<T> {
 /// The dyn-compatible form of [`Tasks`].
 trait DynTasks: Send + Sync {
     fn spawn(&self, name: &'static str, future: BoxFuture<'static, AnyOutput>) -> Box<dyn DynTaskHandle>;
+    fn spawn_detached(&self, name: &'static str, future: BoxFuture<'static, ()>);
     fn spawn_eager(&self, name: &'static str, future: BoxFuture<'static, ()>);
     fn spawn_io(&self, name: &'static str, future: BoxFuture<'static, ()>);
     fn spawn_background(&self, name: &'static str, future: BoxFuture<'static, AnyOutput>) -> Box<dyn DynTaskHandle>;
@@ -101,6 +108,10 @@ trait DynTasks: Send + Sync {
 impl<T: Tasks> DynTasks for T {
     fn spawn(&self, name: &'static str, future: BoxFuture<'static, AnyOutput>) -> Box<dyn DynTaskHandle> {
         Box::new(Tasks::spawn(self, name, future))
+    }
+
+    fn spawn_detached(&self, name: &'static str, future: BoxFuture<'static, ()>) {
+        drop(Tasks::spawn(self, name, future));
     }
 
     fn spawn_eager(&self, name: &'static str, future: BoxFuture<'static, ()>) {
