@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use engine::{Batch, Db, Direction, Durability, Error, Isolation, Options, all_keys};
 
-use crate::support::{MemoryWorld, run};
+use crate::support::{MemoryWorld, run, settle};
 
 fn options() -> Options {
     Options { block_bytes: 256, compaction_jobs: 0, ..Options::default() }
@@ -213,6 +213,24 @@ fn how_long_a_scan_of_one_row_with_a_million_versions_takes() {
             assert!(iteration.next().await.expect("a key").is_some());
             assert!(iteration.next().await.expect("the end").is_none());
             println!("{direction:?}: {:?}", began.elapsed());
+        }
+    });
+}
+
+#[test]
+fn many_reads_without_a_write_get_level_0_compacted() {
+    run(async {
+        let (db, _) = MemoryWorld::new().open(Options::default()).await.expect("an engine");
+        for _ in 0..3 {
+            db.write(db.batch().put("a", "value").put("z", "value")).await.expect("a write");
+            db.flush().await.expect("a flush");
+        }
+        for (reads, runs) in [(10_000, 3), (400_000, 0)] {
+            for _ in 0..reads {
+                assert_eq!(db.get(b"missing").await.expect("a read"), None);
+            }
+            settle().await;
+            assert_eq!(db.statistics().levels[0].runs, runs, "after {reads} more reads");
         }
     });
 }

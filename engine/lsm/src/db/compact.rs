@@ -202,7 +202,13 @@ fn next(core: &Arc<Core>) -> Option<(u64, Job)> {
     } else {
         let now = core.world.clock().now();
         let context = core.context(schedule, now);
-        let Some(job) = pick(&view.shape, &core.options.strategy, &context) else {
+        let for_reads = || {
+            let job = pick(&view.shape, &core.level0_reads.eager(&view.shape, &core.options.strategy)?, &context)?;
+            probe("compaction: reads have level 0 compacted early");
+            core.level0_reads.reset();
+            Some(job)
+        };
+        let Some(job) = pick(&view.shape, &core.options.strategy, &context).or_else(for_reads) else {
             // A job that ran out of space is not always picked again, and then no success would end the report of it.
             let is_idle = schedule.running.is_empty() && view.frozen.is_empty();
             if is_idle && !schedule.set_aside.awaits_retry(now) && core.trouble().out_of_space.is_some() {

@@ -106,11 +106,11 @@ impl Counters {
         &self.stripes[STRIPE.with(|stripe| *stripe)]
     }
 
-    /// Counts a point read.
-    pub(super) fn get(&self, found: bool, cost: &ReadCost) {
+    /// Counts a point read, and returns how many its stripe had before.
+    pub(super) fn get(&self, found: bool, cost: &ReadCost) -> u64 {
         stormglass_world::observer::engine_call();
         let stripe = self.stripe();
-        stripe.gets.fetch_add(1, Ordering::Relaxed);
+        let before = stripe.gets.fetch_add(1, Ordering::Relaxed);
         let add = |counter: &AtomicU64, count: u64| {
             if count > 0 {
                 counter.fetch_add(count, Ordering::Relaxed);
@@ -127,6 +127,7 @@ impl Counters {
         add(&stripe.bytes_cached, cost.bytes_cached);
         add(&stripe.bytes_read, cost.bytes_read);
         add(&stripe.disk_reads, cost.disk_reads);
+        before
     }
 
     /// Counts a scan's reads.
