@@ -85,9 +85,11 @@ fn measure(count: usize, user_key: impl Fn(u64) -> Vec<u8>) {
     println!("  memory               {:>10.1} bytes per key", memtable.allocated_bytes() as f64 / count as f64);
 
     shuffle(&mut keys, &mut random);
-    best("get", &keys, |key| memtable.get(key, key_hash(key), Sequence(u64::MAX)).is_some());
+    best("get", &keys, |key| {
+        memtable.get(key, key_hash(key), Sequence(u64::MAX), bytes::Bytes::copy_from_slice).is_some()
+    });
     best("get of an absent key", &keys, |key| {
-        memtable.get(&key[1..], key_hash(&key[1..]), Sequence(u64::MAX)).is_none()
+        memtable.get(&key[1..], key_hash(&key[1..]), Sequence(u64::MAX), bytes::Bytes::copy_from_slice).is_none()
     });
     scans(&memtable, &keys, key, &mut random);
 }

@@ -8,6 +8,7 @@
 //!   commit      durability, group commit, poison, preconditions, intervals, snapshots
 //!   directory   ownership: lock, marker, foreign files, limits
 //!   snapshots   snapshot reads during flushes and compactions
+//!   readers     reads without a snapshot, and writes that depend on them
 //!   torn        logs cut at every length, bytes flipped one by one, records inside values
 //!   crash       power lost or a call failed at every single disk call, also while recovering
 //!   rotation    the same while a WAL segment is synced in the background
@@ -39,6 +40,7 @@ mod metamorphic;
 mod model;
 mod operator;
 mod panics;
+mod readers;
 mod real;
 mod reclaim;
 mod rotation;

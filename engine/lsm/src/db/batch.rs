@@ -12,7 +12,9 @@
 use std::ops::Bound;
 
 use bytes::Bytes;
+use smallvec::SmallVec;
 
+use super::group::KeyState;
 use super::keyspace::{InternalKey, Keyspace, internal_key};
 use crate::error::Error;
 use crate::format::Sequence;
@@ -52,8 +54,8 @@ pub enum Expected {
 /// A precondition. Keys are internal.
 #[derive(Debug, Clone)]
 pub(super) enum Requirement {
-    /// A condition on one key.
-    Key { key: Bytes, expected: Expected },
+    /// A condition on one key, and the key's state before the commit group, which the committer fills in.
+    Key { key: SmallVec<[u8; 40]>, expected: Expected, before: KeyState },
     /// Nothing in the range was written or deleted after `since`.
     RangeUnchanged { start: Bytes, end: Bytes, since: Sequence, looked: Looked },
 }
@@ -85,7 +87,9 @@ pub struct Batch {
     encoded: Vec<u8>,
     count: u32,
     keyspace: Keyspace,
-    pub(super) requirements: Vec<Requirement>,
+    pub(super) requirements: SmallVec<[Requirement; 3]>,
+    /// See [`Batch::as_read_at`].
+    pub(super) read_at: Option<Sequence>,
     /// Whether its puts encode application-level deletions.
     pub(super) only_deletes: bool,
     /// The first limit violation, returned when the batch is written.
@@ -150,9 +154,18 @@ impl Batch {
     #[must_use]
     pub fn require(mut self, key: impl AsRef<[u8]>, expected: Expected) -> Self {
         if self.takes_key(key.as_ref()) {
-            let key = internal_key(self.keyspace, key.as_ref());
-            self.requirements.push(Requirement::Key { key, expected });
+            let key = SmallVec::from_slice(InternalKey::new(self.keyspace, key.as_ref()).as_slice());
+            self.requirements.push(Requirement::Key { key, expected, before: KeyState::default() });
         }
+        self
+    }
+
+    /// Declares that every key was read as its precondition expects, at `sequence` or later. The committer then looks only for newer
+    /// writes, which are in the memtable, and does not read the tables again.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn as_read_at(mut self, sequence: Sequence) -> Self {
+        self.read_at = Some(sequence);
         self
     }
 

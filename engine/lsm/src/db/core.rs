@@ -23,6 +23,7 @@ use super::commit::Queue;
 use super::compact::Schedule;
 use super::counters::Counters;
 use super::latency::Latency;
+use super::level0_reads::Level0Reads;
 use super::options::Options;
 use super::pressure::Pressure;
 use super::shadow::Shadowed;
@@ -134,6 +135,7 @@ pub(super) struct Core {
     pub(super) cache: Arc<BlockCache>,
     pub(super) files: Arc<OpenFiles<AnyFile>>,
     pub(super) counters: Counters,
+    pub(super) level0_reads: Level0Reads,
     pub(super) get_latency: Latency,
     pub(super) write_latency: Latency,
     pub(super) scan_latency: Latency,

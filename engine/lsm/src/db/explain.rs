@@ -50,7 +50,7 @@ pub struct Explanation {
 }
 
 pub(super) async fn explain(core: &Core, keyspace: Keyspace, key: &[u8]) -> Result<Explanation, Error> {
-    let began = core.world.clock().now();
+    let began = core.world.clock().read_again();
     let (view, published) = {
         let (view, published) = core.read_view();
         (Arc::clone(&view), published)
@@ -58,7 +58,7 @@ pub(super) async fn explain(core: &Core, keyspace: Keyspace, key: &[u8]) -> Resu
     let internal = InternalKey::new(keyspace, key);
     let lookup = Lookup::new(internal.as_slice(), published);
     let (steps, version) = steps(&view, lookup).await?;
-    let micros = u64::try_from(core.world.clock().now().saturating_since(began).as_micros()).unwrap_or(u64::MAX);
+    let micros = u64::try_from(core.world.clock().read_again().saturating_since(began).as_micros()).unwrap_or(u64::MAX);
     let mut cost = ReadCost::default();
     steps.iter().for_each(|step| cost.add(&step.cost));
     let sequence = version.as_ref().map(|version| version.sequence);

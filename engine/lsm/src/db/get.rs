@@ -45,7 +45,7 @@ impl Handle {
     ) -> Option<Entry> {
         let value = found.and_then(|version| read::value_of(version, || self.core.world.clock().wall()));
         lookup.check(&self.core, value.as_ref());
-        self.core.counters.get(value.is_some(), cost);
+        self.core.count_get(value.is_some(), cost);
         if let Some(began) = began {
             self.core.get_latency.record(self.now().saturating_since(began));
         }
@@ -59,7 +59,7 @@ impl Handle {
         snapshot: &'a Snapshot,
     ) -> Result<Started<'a, Option<Entry>>, Error> {
         self.core.check_open()?;
-        snapshot.check(self.now())?;
+        snapshot.check(self.core.world.clock().now())?;
         let view = self.core.view.load_full();
         let lookup = Lookup::new(key.as_slice(), snapshot.sequence());
         let mut cost = ReadCost::default();
@@ -81,10 +81,10 @@ impl Handle {
         snapshot: &Snapshot,
     ) -> Result<Option<Entry>, Error> {
         // The snapshot may have expired during the lookup.
-        snapshot.check(self.now())?;
+        snapshot.check(self.core.world.clock().now())?;
         let value = found.and_then(|version| read::value_of(version, || snapshot.wall()));
         lookup.check(&self.core, value.as_ref());
-        self.core.counters.get(value.is_some(), cost);
+        self.core.count_get(value.is_some(), cost);
         Ok(value.map(|(value, sequence)| Entry { value, sequence }))
     }
 }

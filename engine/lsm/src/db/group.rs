@@ -12,6 +12,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use smallvec::SmallVec;
 
 use super::batch::{Batch, Expected, Requirement};
 use crate::format::Sequence;
@@ -35,10 +36,9 @@ pub(super) struct KeyState {
     pub(super) changed: Option<Sequence>,
 }
 
-/// The state before a group, for the keys and ranges in its preconditions.
+/// The state before a group, for the ranges in its preconditions. Those on keys hold their own.
 #[derive(Debug, Default)]
 pub(super) struct StateBefore {
-    pub(super) keys: BTreeMap<Bytes, KeyState>,
     /// The newest change found in each range.
     pub(super) ranges: BTreeMap<(Bytes, Bytes), Option<Sequence>>,
     /// Every deletion after this sequence is still stored. Compaction may have dropped those at or before it.
@@ -59,19 +59,20 @@ pub(super) fn admit<'a>(
     batches: impl Iterator<Item = &'a Batch> + Clone,
     mut next_sequence: Sequence,
     before: &StateBefore,
-) -> Vec<Admission> {
-    // Track the admitted writes only if some batch has a precondition.
-    let is_looked_at = batches.clone().any(|batch| !batch.requirements.is_empty());
+) -> SmallVec<[Admission; 16]> {
+    // Track the admitted writes only as long as a later batch has a precondition.
+    let conditional = batches.clone().enumerate().filter(|(_, batch)| !batch.requirements.is_empty());
+    let last_conditional = conditional.last().map_or(0, |(place, _)| place);
     let mut written = Written::default();
-    let mut admissions = Vec::new();
-    for batch in batches {
+    let mut admissions = SmallVec::with_capacity(batches.size_hint().0);
+    for (place, batch) in batches.enumerate() {
         let failed = batch.requirements.iter().find_map(|requirement| written.refusal(requirement, before));
         if let Some(key) = failed {
             admissions.push(Admission::Refused(key));
             continue;
         }
         admissions.push(Admission::Admitted(next_sequence));
-        if is_looked_at {
+        if place < last_conditional {
             written.note(batch, next_sequence);
         }
         next_sequence = next_sequence.plus(u64::from(batch.count()));
@@ -102,8 +103,8 @@ impl<'a> Written<'a> {
         }
     }
 
-    fn state(&self, key: &[u8], before: &StateBefore) -> KeyState {
-        let point = self.keys.get(key).or_else(|| before.keys.get(key)).copied().unwrap_or_default();
+    fn state(&self, key: &[u8], before: KeyState) -> KeyState {
+        let point = self.keys.get(key).copied().unwrap_or(before);
         let covering = self.ranges.iter().filter(|(start, end, _)| *start <= key && key < *end);
         match covering.map(|(_, _, sequence)| *sequence).max() {
             Some(deleted) if point.changed.is_none_or(|changed| deleted > changed) => {
@@ -116,8 +117,8 @@ impl<'a> Written<'a> {
     /// The key that makes a precondition fail.
     fn refusal(&self, requirement: &Requirement, before: &StateBefore) -> Option<Bytes> {
         match requirement {
-            Requirement::Key { key, expected } => {
-                let state = self.state(key, before);
+            Requirement::Key { key, expected, before: state } => {
+                let state = self.state(key, *state);
                 let holds = match expected {
                     Expected::Absent => state.value.is_none(),
                     Expected::Present => state.value.is_some(),
@@ -128,7 +129,7 @@ impl<'a> Written<'a> {
                         None => *since >= before.remembered_from,
                     },
                 };
-                (!holds).then(|| key.clone())
+                (!holds).then(|| Bytes::copy_from_slice(key))
             }
             Requirement::RangeUnchanged { start, end, since, .. } => {
                 let changed = before.ranges.get(&(start.clone(), end.clone())).copied().flatten();
@@ -150,12 +151,23 @@ mod tests {
         internal_key(Keyspace::DEFAULT, key.as_bytes())
     }
 
+    /// As if the key `old` had been written at sequence 3.
+    fn looked_up(mut batch: Batch) -> Batch {
+        for requirement in &mut batch.requirements {
+            if let Requirement::Key { key: required, before, .. } = requirement
+                && required[..] == key("old")
+            {
+                *before = KeyState { value: Some(Sequence(3)), changed: Some(Sequence(3)) };
+            }
+        }
+        batch
+    }
+
     fn decide(batches: &[Batch]) -> Vec<Admission> {
         let mut before = StateBefore::default();
-        let old = KeyState { value: Some(Sequence(3)), changed: Some(Sequence(3)) };
-        before.keys.insert(key("old"), old);
         before.ranges.insert((key("o"), key("p")), Some(Sequence(3)));
-        admit(batches.iter(), Sequence(10), &before)
+        let batches: Vec<Batch> = batches.iter().cloned().map(looked_up).collect();
+        admit(batches.iter(), Sequence(10), &before).into_vec()
     }
 
     fn admitted(sequence: u64) -> Admission {
@@ -228,7 +240,7 @@ mod tests {
         before.note_range(&key("o"), &key("p"), None);
         let range = || (std::ops::Bound::Included(Bytes::from("o")), std::ops::Bound::Excluded(Bytes::from("p")));
         let asking = |since| Batch::new().require_range(range(), Sequence(since)).put("x", "");
-        let decisions = admit([asking(3), asking(9)].iter(), Sequence(10), &before);
+        let decisions = admit([asking(3), asking(9)].iter(), Sequence(10), &before).into_vec();
         assert_eq!(decisions, [refused("o"), admitted(10)]);
     }
 
@@ -242,10 +254,7 @@ mod tests {
         let still = |since| Batch::new().require_range(range(), Sequence(since));
         assert_eq!((decide(still(6)), decide(still(7))), (refused("o"), admitted(10)));
         // If a version remains, no later deletion of the key was dropped.
-        let mut before = before;
-        let old = KeyState { value: Some(Sequence(3)), changed: Some(Sequence(3)) };
-        before.keys.insert(key("old"), old);
-        let unchanged = Batch::new().require("old", Expected::UnchangedSince(Sequence(4)));
-        assert_eq!(admit([unchanged].iter(), Sequence(10), &before), [admitted(10)]);
+        let unchanged = looked_up(Batch::new().require("old", Expected::UnchangedSince(Sequence(4))));
+        assert_eq!(decide(unchanged), admitted(10));
     }
 }

@@ -139,8 +139,9 @@ impl Handle {
         &self.core.world
     }
 
+    /// For latencies, so it is never a repeated reading.
     pub(super) fn now(&self) -> crate::world::Instant {
-        self.core.world.clock().now()
+        self.core.world.clock().read_again()
     }
 
     pub(super) fn snapshot(&self) -> Snapshot {

@@ -15,7 +15,7 @@ use super::{Entry, Handle};
 use crate::cost::ReadCost;
 use crate::erased::{BoxFuture, Opaque};
 use crate::error::Error;
-use crate::world::{Clock, Instant, World};
+use crate::world::{Instant, World};
 
 /// A range iterator: see [`Db::iterate`](super::Db::iterate). It pins its memtables and tables, including those that compaction has since replaced.
 pub struct Iter<W: World> {
@@ -106,7 +106,7 @@ impl MeteredIteration {
 impl Drop for MeteredIteration {
     fn drop(&mut self) {
         let cost = self.cost();
-        self.core.counters.scan(self.entries, &cost);
-        self.core.scan_latency.record(self.core.world.clock().now().saturating_since(self.began));
+        self.core.count_scan(self.entries, &cost);
+        self.core.scan_latency.record(self.core.world.clock().read_again().saturating_since(self.began));
     }
 }

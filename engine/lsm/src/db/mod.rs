@@ -15,7 +15,8 @@
 //!   snapshot     snapshot registry                    pressure     write throttling
 //!   space        disk-full handling, reserve file     request      what the committer is asked
 //!   flush        memtable flushes                     compact      compaction scheduling
-//!   set_aside    backoff after failed compactions
+//!   set_aside    backoff after failed compactions     level0_reads compaction that reads ask for
+//!   reader       a few reads at one sequence, without a snapshot
 //!   reclaim      frees deleted ranges                 scrub        corrupt blocks and their key ranges
 //!   transaction  optimistic transactions              changes      change streams from the WAL
 //!   checkpoint   hard-linked copies                   explain      cost breakdown of one read
@@ -45,10 +46,12 @@ mod iter;
 mod iterate;
 mod keyspace;
 mod latency;
+mod level0_reads;
 mod open;
 mod options;
 mod pressure;
 mod read;
+mod reader;
 mod recent;
 mod reclaim;
 mod relink;
@@ -91,6 +94,8 @@ pub use latency::LatencyStatistics;
 pub(crate) use open::{blame, is_nameless, relied_on};
 pub use options::{Durability, Options};
 pub use pressure::{Backlog, BacklogPart};
+#[doc(hidden)]
+pub use reader::Reader;
 pub use reclaim::Reclaimer;
 pub use relink::relink;
 pub use scrub::{LiveTable, QuarantinedBlock};
@@ -216,7 +221,7 @@ impl<W: World> Db<W> {
     /// delete-only batches are accepted while the reserved space lasts. `CommitFailed`, `CommitLost`, `Poisoned`: reopen.
     /// `ReadOnly`, `Closed`.
     pub async fn write(&self, batch: Batch) -> Result<Sequence, Error> {
-        finish!(self.handle.write(batch))
+        self.handle.write(batch)?.await
     }
 
     /// Begins a transaction on this keyspace.

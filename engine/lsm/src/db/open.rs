@@ -457,6 +457,7 @@ fn assemble(
         cache,
         files,
         counters,
+        level0_reads: Default::default(),
         get_latency: Latency::default(),
         write_latency: Latency::default(),
         scan_latency: Latency::default(),

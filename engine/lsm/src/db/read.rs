@@ -33,8 +33,8 @@ pub(super) struct Lookup<'a> {
     pub(super) key: &'a [u8],
     hash: u64,
     at: Sequence,
-    /// If not, a value may be returned empty.
-    needs_value: bool,
+    /// Copies a value out of a memtable.
+    pub(super) copy: fn(&[u8]) -> Bytes,
 }
 
 impl<'a> Lookup<'a> {
@@ -44,7 +44,12 @@ impl<'a> Lookup<'a> {
 
     /// Like `new`, with a precomputed hash.
     pub(super) fn hashed(key: &'a [u8], hash: u64, at: Sequence) -> Self {
-        Self { key, hash, at, needs_value: true }
+        Self { key, hash, at, copy: Bytes::copy_from_slice }
+    }
+
+    /// A lookup that may return a value empty.
+    fn without_value(key: &'a [u8], at: Sequence) -> Self {
+        Self { copy: |_| Bytes::new(), ..Self::new(key, at) }
     }
 
     /// In a simulation, compares the result with what was written.
@@ -150,9 +155,9 @@ fn newest_in_memory(view: &View, lookup: Lookup<'_>, cost: &mut ReadCost) -> Opt
 
 /// The newest version of the key in one memtable, including range tombstones.
 pub(super) fn newest_in_memtable(memtable: &Memtable, lookup: Lookup<'_>) -> Option<Version> {
-    let Lookup { key, hash, at, needs_value } = lookup;
+    let Lookup { key, hash, at, copy } = lookup;
     let covering = memtable.covering(key, at);
-    first(covering, if needs_value { memtable.get(key, hash, at) } else { memtable.get_without_value(key, hash, at) })
+    first(covering, memtable.get(key, hash, at, copy))
 }
 
 /// The newest version of the key in one table, ignoring range tombstones.
@@ -194,15 +199,23 @@ pub(super) fn value_of(version: Version, wall: impl FnOnce() -> WallTime) -> Opt
 pub(super) async fn key_state(core: &Core, key: &[u8]) -> Result<KeyState, Error> {
     let (view, published) = core.read_view();
     let view = Arc::clone(&view);
-    let lookup = Lookup { needs_value: false, ..Lookup::new(key, published) };
+    let lookup = Lookup::without_value(key, published);
     let mut cost = ReadCost::default();
     let found = match core.world.buggify().fires("a precondition does not try to read without waiting") {
         true => newest_waiting(&view, lookup, &mut cost).await?,
         false => newest(&view, lookup, &mut cost).await?,
     };
-    let changed = found.as_ref().map(|version| version.sequence);
-    let value = found.and_then(|version| value_of(version, || core.world.clock().wall())).map(|(_, sequence)| sequence);
-    Ok(KeyState { value, changed })
+    Ok(found.map(|version| state_of(core, version)).unwrap_or_default())
+}
+
+/// The same from the active memtable alone; `None` if that has no write of the key.
+pub(super) fn key_state_in(core: &Core, memtable: &Memtable, key: &[u8]) -> Option<KeyState> {
+    newest_in_memtable(memtable, Lookup::without_value(key, core.published())).map(|version| state_of(core, version))
+}
+
+fn state_of(core: &Core, version: Version) -> KeyState {
+    let changed = Some(version.sequence);
+    KeyState { value: value_of(version, || core.world.clock().wall()).map(|(_, sequence)| sequence), changed }
 }
 
 /// Returns a change to `start..end` after `since`, if any, and the latest sequence that the search covered.

@@ -2,6 +2,8 @@
 //!
 //! Consecutive writes form a group. Any other request is served alone, and keeps its place in the order.
 
+#![expect(clippy::large_enum_variant, reason = "nearly every request is a write, which a box would cost an allocation")]
+
 use std::collections::VecDeque;
 
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
@@ -44,7 +46,7 @@ pub(super) fn take(requests: &mut VecDeque<Request>, group_bytes_max: usize) -> 
     if !matches!(requests.front()?, Request::Write(_)) {
         return requests.pop_front().map(Work::Other);
     }
-    let mut group = Vec::with_capacity(1);
+    let mut group = Vec::with_capacity(requests.len().min(64));
     let mut bytes = 0;
     while bytes < group_bytes_max {
         match requests.pop_front() {

@@ -28,7 +28,7 @@ use super::core::Core;
 use super::flush::RETRY_AFTER;
 use super::handle::Handle;
 use super::request::Request;
-use crate::erased::{AnyDisk, BoxFuture, finish};
+use crate::erased::{AnyDisk, BoxFuture};
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::operation::OperationRef;
@@ -88,7 +88,7 @@ impl Handle {
             let batch = batch.as_deletion();
             let clock = self.core.world.clock();
             for _ in 0..RESERVE_RETRIES {
-                match finish!(self.write(batch.clone())) {
+                match async { self.write(batch.clone())?.await }.await {
                     Err(Error::OutOfSpace { .. }) => {
                         probe("space: a write waits for the reserve");
                         clock.sleep_until(clock.now() + RESERVE_RETRY_AFTER).await
@@ -96,7 +96,7 @@ impl Handle {
                     written => return written,
                 }
             }
-            finish!(self.write(batch))
+            self.write(batch)?.await
         })
     }
 }

@@ -220,7 +220,7 @@ impl TransactionState {
             }
             // The snapshot stays live until the commit is decided, which retains the versions that validation needs. If it expires first,
             // or this future is dropped, the committer rejects any precondition that it can no longer check.
-            let written = finish!(self.db.write(batch));
+            let written = async { self.db.write(batch)?.await }.await;
             written.map_err(|error| match error {
                 Error::PreconditionFailed { key } => {
                     self.snapshot.check(self.db.now()).err().unwrap_or(Error::Conflict { key })

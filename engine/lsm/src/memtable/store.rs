@@ -82,18 +82,9 @@ impl Memtable {
         self.ranges.insert(&mut writer, tombstone);
     }
 
-    /// The newest version of a key at or below `at`, ignoring range tombstones. Copies the value.
-    pub(crate) fn get(&self, key: &[u8], hash: u64, at: Sequence) -> Option<Version> {
-        self.version_at(key, hash, at, Bytes::copy_from_slice)
-    }
-
-    /// Like `get`, but a value is empty.
-    pub(crate) fn get_without_value(&self, key: &[u8], hash: u64, at: Sequence) -> Option<Version> {
-        self.version_at(key, hash, at, |_| Bytes::new())
-    }
-
+    /// The newest version of a key at or below `at`, ignoring range tombstones. `copy` copies the value.
     #[inline]
-    fn version_at(&self, key: &[u8], hash: u64, at: Sequence, copy: impl FnOnce(&[u8]) -> Bytes) -> Option<Version> {
+    pub(crate) fn get(&self, key: &[u8], hash: u64, at: Sequence, copy: fn(&[u8]) -> Bytes) -> Option<Version> {
         let mut version = self.newest(key, hash)?;
         while version.sequence() > at {
             version = version.older()?;

@@ -17,7 +17,7 @@ use crate::db::group::Admission;
 use crate::db::options::Durability;
 use crate::db::request::{Request, WriteRequest};
 use crate::db::watch::watched;
-use crate::erased::Started;
+use crate::db::write::Submitted;
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::wal::Append;
@@ -46,11 +46,7 @@ pub(super) fn claim(core: &Core, batch: &Batch) -> Option<Box<Committer>> {
 }
 
 /// Commits `batch` with the committer that [`claim`] returned. Dropping the future does not cancel that.
-pub(super) fn write(
-    core: &Arc<Core>,
-    mut committer: Box<Committer>,
-    batch: Batch,
-) -> Result<Started<'_, Sequence>, Error> {
+pub(super) fn write(core: &Arc<Core>, mut committer: Box<Committer>, batch: Batch) -> Result<Submitted<'_>, Error> {
     let owner = Arc::clone(core);
     let mut writing = Box::pin(async move {
         let mut attempt = Attempt::Panicked;
@@ -66,9 +62,9 @@ pub(super) fn write(
     // A no-op waker is enough: the spawned task polls again.
     let polled = writing.as_mut().poll(&mut Context::from_waker(Waker::noop()));
     if let Poll::Ready(Attempt::Done(written)) = polled {
-        return written.map(Started::Done);
+        return written.map(Submitted::Done);
     }
-    Ok(Started::Waiting(Box::pin(async move {
+    Ok(Submitted::Waiting(Box::pin(async move {
         let attempt = match polled {
             Poll::Ready(attempt) => attempt,
             Poll::Pending => core.world.tasks().spawn("commit", writing).join().await.unwrap_or(Attempt::Panicked),

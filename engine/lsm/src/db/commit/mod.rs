@@ -25,9 +25,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, Waker};
 
+use smallvec::SmallVec;
 use tokio::sync::oneshot;
 
-use self::preconditions::look_up;
 use super::batch::Batch;
 use super::core::{Core, Frozen};
 use super::group::{Admission, StateBefore, admit};
@@ -37,7 +37,7 @@ use super::recent::Recent;
 use super::request::{self, Request, Work, WriteRequest};
 use super::space::{WAL_BYTES_PER_CHECK, puts_something};
 use super::watch::watched;
-use crate::erased::Started;
+use super::write::Submitted;
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::entry::{EntryRef, RangeTombstone, key_hash};
@@ -71,6 +71,8 @@ impl Queue {
 pub(super) struct Committer {
     writer: Writer,
     memtable: Arc<Memtable>,
+    /// Every later write is in `memtable`.
+    memtable_after: Sequence,
     /// An interval sync is scheduled and has not run yet.
     is_sync_due: bool,
     closed: bool,
@@ -80,18 +82,24 @@ pub(super) struct Committer {
 }
 
 /// Commits a batch that has passed the size checks.
-pub(super) fn write(core: &Arc<Core>, batch: Batch, encoded_bytes: usize) -> Result<Started<'_, Sequence>, Error> {
+pub(super) fn write(core: &Arc<Core>, batch: Batch, encoded_bytes: usize) -> Result<Submitted<'_>, Error> {
     stormglass_world::observer::engine_call();
     if let Some(committer) = lone::claim(core, &batch) {
         return lone::write(core, committer, batch);
     }
     let weight =
         u32::try_from(encoded_bytes + REQUEST_BYTES).expect("a batch within the size limit is far below 2^32 bytes");
-    Ok(Started::Waiting(Box::pin(async move {
-        let permit = Arc::clone(&core.queue_room).acquire_many_owned(weight).await.map_err(|_| Error::Closed)?;
+    let enqueue = move |permit| {
         let (reply, answer) = oneshot::channel();
         send(core, Request::Write(WriteRequest { batch, encoded_bytes, reply, _permit: Some(permit) }));
-        answer.await.unwrap_or_else(|_| Err(core.lost_answer()))
+        answer
+    };
+    if let Ok(permit) = Arc::clone(&core.queue_room).try_acquire_many_owned(weight) {
+        return Ok(Submitted::Queued(enqueue(permit), core));
+    }
+    Ok(Submitted::Waiting(Box::pin(async move {
+        let permit = Arc::clone(&core.queue_room).acquire_many_owned(weight).await.map_err(|_| Error::Closed)?;
+        Submitted::Queued(enqueue(permit), core).await
     })))
 }
 
@@ -151,7 +159,7 @@ async fn drive(core: &Arc<Core>, mut committer: Box<Committer>) {
                 }
             }
         };
-        let timed = core.watchdog.commit.start(core.world.clock().now());
+        let timed = core.watchdog.commit.start(core.world.clock().read_again());
         match work {
             Work::Group(group) => committer.commit(core, group).await,
             Work::Other(request) => Box::pin(committer.serve(core, request)).await,
@@ -205,7 +213,7 @@ impl Committer {
     pub(super) fn new(writer: Writer, memtable: Arc<Memtable>, published: Sequence) -> Self {
         let reported = writer.counters();
         let recent = Recent::new(published);
-        Self { writer, memtable, is_sync_due: false, closed: false, reported, recent }
+        Self { writer, memtable, memtable_after: published, is_sync_due: false, closed: false, reported, recent }
     }
 
     pub(super) fn sealing(&self) -> wal::Sealing {
@@ -255,7 +263,7 @@ impl Committer {
         }
         let mut before = StateBefore::default();
         if group.iter().any(|request| !request.batch.requirements.is_empty()) {
-            (before, group) = Box::pin(look_up(core, &self.recent, group)).await;
+            before = Box::pin(self.look_up(core, &mut group)).await;
         }
         let next_sequence = core.published().plus(1);
         let admissions = admit(group.iter().map(|request| &request.batch), next_sequence, &before);
@@ -263,7 +271,7 @@ impl Committer {
             shadowed.record(core.published(), group.iter().map(|request| &request.batch).zip(&admissions));
         }
         match self.append(core, &group, &admissions).await {
-            Ok(()) => self.succeed(core, group, admissions),
+            Ok(()) => self.succeed(core, group, &admissions),
             // The append was rolled back. If releasing the reserve freed space, requeue so that delete-only batches are retried.
             Err(cause) if self.is_only_full(&cause) => match Box::pin(core.run_out_of_space(&cause)).await {
                 true => {
@@ -345,6 +353,8 @@ impl Committer {
         self.report(core);
         probe("commit: a memtable is frozen");
         let full = mem::replace(&mut self.memtable, Arc::new(Memtable::new(core.options.memtable_bytes)));
+        self.memtable_after = last;
+        core.level0_reads.reset();
         let frozen = Arc::new(Frozen { memtable: full, log: self.writer.began(), last });
         core.install(|view| {
             view.memtable = Arc::clone(&self.memtable);
@@ -387,7 +397,7 @@ impl Committer {
         group: &[WriteRequest],
         admissions: &[Admission],
     ) -> Result<(), DiskError> {
-        let appends: Vec<Append<'_>> = group
+        let appends: SmallVec<[Append<'_>; 16]> = group
             .iter()
             .zip(admissions)
             .filter_map(|(request, admission)| match admission {
@@ -458,8 +468,8 @@ impl Committer {
     }
 
     /// Publishes the admitted batches, then replies to the whole group.
-    fn succeed(&mut self, core: &Core, group: Vec<WriteRequest>, admissions: Vec<Admission>) {
-        let admitted = group.iter().zip(&admissions).filter_map(|(request, admission)| match admission {
+    fn succeed(&mut self, core: &Core, group: Vec<WriteRequest>, admissions: &[Admission]) {
+        let admitted = group.iter().zip(admissions).filter_map(|(request, admission)| match admission {
             Admission::Admitted(first_sequence) => Some((&request.batch, *first_sequence)),
             Admission::Refused(_) => None,
         });
@@ -470,7 +480,7 @@ impl Committer {
                 Admission::Refused(key) => {
                     probe("commit: a precondition fails");
                     core.counters.batches_refused.fetch_add(1, Ordering::Relaxed);
-                    Err(Error::PreconditionFailed { key: user_key(&key) })
+                    Err(Error::PreconditionFailed { key: user_key(key) })
                 }
             };
             let _ = request.reply.send(answer);

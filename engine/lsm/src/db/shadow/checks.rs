@@ -134,7 +134,7 @@ impl Content {
             Requirement::RangeUnchanged { start, end, since, .. } => {
                 !has_changed((Bound::Included(&start[..]), Bound::Excluded(&end[..])), *since)
             }
-            Requirement::Key { key, expected } => match (*expected, self.known(key, self.recorded)) {
+            Requirement::Key { key, expected, .. } => match (*expected, self.known(key, self.recorded)) {
                 (_, Known::Unknown) => true,
                 (Expected::UnchangedSince(since), _) => {
                     !has_changed((Bound::Included(key), Bound::Included(key)), since)

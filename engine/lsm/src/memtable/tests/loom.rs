@@ -27,7 +27,7 @@ fn put(memtable: &Memtable, key: &[u8], sequence: u64, value: &[u8]) {
 }
 
 fn get(memtable: &Memtable, key: &[u8], at: u64) -> Option<(u64, Option<Bytes>)> {
-    let version = memtable.get(key, HASH, Sequence(at))?;
+    let version = memtable.get(key, HASH, Sequence(at), bytes::Bytes::copy_from_slice)?;
     Some((version.sequence.0, version.value))
 }
 

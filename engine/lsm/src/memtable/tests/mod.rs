@@ -22,11 +22,11 @@ fn put(memtable: &Memtable, key: &[u8], sequence: u64, value: &[u8]) {
 }
 
 fn newest_sequence(memtable: &Memtable, key: &[u8], hash: u64) -> Option<Sequence> {
-    memtable.get(key, hash, Sequence(u64::MAX)).map(|version| version.sequence)
+    memtable.get(key, hash, Sequence(u64::MAX), Bytes::copy_from_slice).map(|version| version.sequence)
 }
 
 fn get(memtable: &Memtable, key: &[u8], at: u64) -> Option<(u64, Option<Bytes>)> {
-    let version = memtable.get(key, key_hash(key), Sequence(at))?;
+    let version = memtable.get(key, key_hash(key), Sequence(at), Bytes::copy_from_slice)?;
     Some((version.sequence.0, version.value))
 }
 
@@ -63,7 +63,11 @@ fn an_expiry_comes_back_with_its_version() {
     let entry = EntryRef { key: b"\0\0k", sequence: Sequence(1), value: Some(b"v"), expires_micros: 77 };
     memtable.insert(entry, key_hash(b"\0\0k"));
     put(&memtable, b"\0\0k", 2, b"w");
-    let expires = |at| memtable.get(b"\0\0k", key_hash(b"\0\0k"), Sequence(at)).map(|version| version.expires_micros);
+    let expires = |at| {
+        memtable
+            .get(b"\0\0k", key_hash(b"\0\0k"), Sequence(at), Bytes::copy_from_slice)
+            .map(|version| version.expires_micros)
+    };
     assert_eq!((expires(1), expires(2)), (Some(77), Some(0)));
 }
 
