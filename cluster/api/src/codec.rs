@@ -42,7 +42,7 @@ impl Request {
                 Err(request) => request.into_payload(),
             },
         };
-        EncodedRequest::Typed(Box::new(Call { tag, timeout_micros, payload }))
+        EncodedRequest::Typed(Call { tag, timeout_micros, payload })
     }
 
     /// Returns the request and the timeout that it asks for, in microseconds.
@@ -60,7 +60,7 @@ impl Reply {
     pub fn encode(reply: Reported<Self>, encoding: Encoding) -> EncodedReply {
         let report = reply.report.map(|report| report.to_wire());
         match encoding {
-            Encoding::Typed => EncodedReply::Typed(Box::new(Return::new(reply.result.map(Self::into_payload), report))),
+            Encoding::Typed => EncodedReply::Typed(Return::new(reply.result.map(Self::into_payload), report)),
             Encoding::Released => {
                 let cause = reply.result.as_ref().err().and_then(|error| error.cause);
                 EncodedReply::Released(replies::encode(reply.result, report), cause)

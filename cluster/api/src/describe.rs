@@ -73,6 +73,7 @@ fn describe_command(command: &RegisterCommand) -> (RequestClass, &'static str) {
         RegisterOperation::Write(None) => (Delete, "delete"),
         RegisterOperation::Modify(Modification::Patch(_)) => (Put, "patch"),
         RegisterOperation::Modify(Modification::Increment { .. }) => (Put, "increment"),
+        RegisterOperation::ChangeItem(..) => (Put, "item change"),
         RegisterOperation::Upkeep(Upkeep::Resolve(_)) => (Transaction, "intent resolution"),
         RegisterOperation::Upkeep(Upkeep::Rewrite) => (Put, "rewrite"),
         RegisterOperation::Upkeep(Upkeep::ReadOutbox(_)) => (Feed, "outbox read"),

@@ -8,23 +8,18 @@
 //!   store        what the operations need from a node, as a trait object, so that they are compiled once for all worlds
 //!   partiql      statements, parsed into the trees of expressions
 //!   table        a table's description and keys          capacity   consumed capacity units
-//!   expression   conditions, updates and projections     request    the members of a request, and their constraints
-//!   value        attribute values and numbers            error      DynamoDB's errors
 //! ```
 //!
-//! A conditional write or an update reads the item, computes the result here, and writes it by compare-and-set.
+//! Values, expressions and errors are in `stormglass-items`, because the proposer of an item evaluates them too.
 
 mod capacity;
 mod endpoint;
-mod error;
-mod expression;
 mod operations;
 mod partiql;
-mod request;
 #[doc(hidden)]
 pub mod store;
 mod table;
-mod value;
 
 pub use endpoint::{BODY_BYTES_MAX, Endpoint, Response};
 pub use error::{Error, ErrorKind};
+use stormglass_items::{error, expression, request, value};

@@ -32,6 +32,8 @@ use crate::versioning::Stamp;
 use crate::wire::QueryCost;
 use crate::world::{ClusterWorld, NodeId};
 
+#[doc(hidden)]
+pub use crate::api::Returned;
 pub use crate::api::{Change, Condition, Cursor, MigrationReport, NotACursor, Requirement, Unconverted};
 pub use crate::versioning::{Expiry, TransactionId};
 pub use backups::{ClusterBackup, back_up_cluster};

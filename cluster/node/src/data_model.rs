@@ -169,6 +169,10 @@ impl Rules {
         self.parts().is_some_and(|(model, _)| model.is_internal())
     }
 
+    pub(crate) fn holds_items(&self) -> bool {
+        self.parts().is_some_and(|(model, _)| model.value_format() == ValueFormat::Item)
+    }
+
     /// The feed and the unique indexes of the keyspace with this id. After a truncation, those of its name are others.
     pub(crate) fn tracking(&self, keyspace: u32) -> Option<&Tracking> {
         self.definition()?.catalog.tracking(keyspace)

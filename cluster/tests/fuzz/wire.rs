@@ -90,12 +90,12 @@ fn check_request(encoded: EncodedRequest) {
 
 pub(crate) fn typed_payloads(inputs: &mut Inputs) {
     let tag = inputs.below(Kind::ALL.len() + 2) as u32;
-    let request = |payload| EncodedRequest::Typed(Box::new(Call { tag, timeout_micros: 1, payload }));
+    let request = |payload| EncodedRequest::Typed(Call { tag, timeout_micros: 1, payload });
     check_request(request(payload(inputs, |bytes| Request::decode(request(bytes)).is_ok())));
 
     let kind = inputs.pick(Kind::ALL);
     let decode = |encoded| Reply::decode(kind, Encoding::Typed, encoded);
-    let reply = |payload| decode(EncodedReply::Typed(Box::new(Return::new(Ok(payload), None))));
+    let reply = |payload| decode(EncodedReply::Typed(Return::new(Ok(payload), None)));
     let first = Reply::encode(reply(payload(inputs, |bytes| reply(bytes).result.is_ok())), Encoding::Typed);
     assert_eq!(Reply::encode(decode(first.clone()), Encoding::Typed), first);
 }

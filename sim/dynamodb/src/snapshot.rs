@@ -97,6 +97,7 @@ fn scan(simulation: &mut Simulation, name: &str) -> Result<Items, Error> {
         let name = name.to_string();
         let page = simulation.call(|_, store| async move {
             let range = Range {
+                keys: None,
                 table: &name,
                 index: None,
                 from,

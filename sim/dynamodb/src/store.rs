@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use stormglass_dynamodb::Error;
 use stormglass_dynamodb::store::{
-    Address, Cut, Effect, NodeStore, Page, Pending, Range, Store, Stored, Token, Transacted, Write,
+    Address, Cut, Effect, NodeStore, Page, Pending, Range, Returned, Store, Stored, Token, Transacted, Write,
 };
 use stormglass_node::access::Need;
 use stormglass_node::client::{Change, Cursor, Start};
@@ -27,6 +27,9 @@ pub(crate) struct FaultyStore {
 
 fn position(range: &Range<'_>, key: &Bytes, item: &[u8]) -> Option<Bytes> {
     let Some(index) = &range.index else { return Some(key.clone()) };
+    if range.keys.as_ref().is_some_and(|(from, until)| key < from || (!until.is_empty() && key >= until)) {
+        return None;
+    }
     let attributes = index.iter().map(|attribute| (attribute.name.as_str(), attribute.kind as u8));
     Some(tables::position(&tables::indexed(item, attributes)?, key))
 }
@@ -203,6 +206,15 @@ impl Store for FaultyStore {
         })
     }
 
+    fn change<'a>(
+        &'a self,
+        address: &'a Address,
+        change: Bytes,
+        returned: Returned,
+    ) -> Pending<'a, Result<Option<Bytes>, Stored>> {
+        self.node.change(address, change, returned)
+    }
+
     fn transact(&self, writes: Vec<Write>, token: Option<Token>) -> Pending<'_, Transacted> {
         Box::pin(async move {
             let prepared = self.prepare(&writes).await?;
@@ -219,7 +231,8 @@ impl Store for FaultyStore {
     }
 
     fn supports(&self, feature: stormglass_node::Feature) -> bool {
-        self.node.supports(feature)
+        // Stale reads are made from the items of recent writes, so the endpoint must compute those.
+        feature != stormglass_node::Feature::ItemChanges && self.node.supports(feature)
     }
 
     fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut> {

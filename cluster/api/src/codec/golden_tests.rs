@@ -99,11 +99,8 @@ fn released_replies_are_read_and_encoded_as_before() {
 
 #[test]
 fn a_typed_request_and_each_of_its_replies_survive_the_wire() {
-    let golden = EncodedRequest::Typed(Box::new(Call {
-        tag: 1,
-        timeout_micros: 9,
-        payload: "\x0a\x01s\x1a\x01k\x38\x01".into(),
-    }));
+    let golden =
+        EncodedRequest::Typed(Call { tag: 1, timeout_micros: 9, payload: "\x0a\x01s\x1a\x01k\x38\x01".into() });
     assert_eq!(register().encode(Encoding::Typed, 9), golden);
     assert!(matches!(Request::decode(golden), Ok((Request::Register(request), 9)) if request.command.key == "k"));
 
@@ -138,7 +135,7 @@ fn a_typed_request_and_each_of_its_replies_survive_the_wire() {
 
 #[test]
 fn a_request_that_the_node_does_not_know_needs_an_upgrade() {
-    let call = |tag| EncodedRequest::Typed(Box::new(Call { tag, timeout_micros: 0, payload: "\u{7f}".into() }));
+    let call = |tag| EncodedRequest::Typed(Call { tag, timeout_micros: 0, payload: "\u{7f}".into() });
     assert_eq!(Request::decode(call(u32::MAX)).err().map(|error| error.code), Some(ErrorCode::UpgradeRequired));
     assert_eq!(Request::decode(call(1)).err().map(|error| error.code), Some(ErrorCode::InvalidRequest));
 

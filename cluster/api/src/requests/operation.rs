@@ -58,6 +58,7 @@ impl Request {
                     RegisterOperation::Write(value) => name_of_write(value.is_some(), command.condition.is_some()),
                     RegisterOperation::Modify(Modification::Patch(_)) => "patch",
                     RegisterOperation::Modify(Modification::Increment { .. }) => "increment",
+                    RegisterOperation::ChangeItem(..) => "change_item",
                 };
                 write(name, &request.keyspace, &command.key)
             }

@@ -4,6 +4,7 @@
 use std::num::NonZeroU64;
 
 use bytes::Bytes;
+use stormglass_protocol::message::KeyRange;
 use stormglass_protocol::wire::{ClientScan, IndexQuery, QueryCost, Version};
 
 use super::ScanReply;
@@ -29,6 +30,9 @@ pub struct ReadPage {
     pub query: Option<Box<IndexQuery>>,
     #[prost(bool, tag = "7")]
     pub is_descending: bool,
+    /// Restricts an index query to the rows with these keys.
+    #[prost(message, optional, tag = "8")]
+    pub keys: Option<KeyRange>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -57,17 +61,25 @@ pub struct PageRow {
 }
 
 impl ReadPage {
-    /// `None` for descending order, which the released request lacks.
+    /// `None` for descending order or a range of keys, which the released request lacks.
     pub fn released(self, timeout_micros: u64) -> Option<ClientScan> {
-        let Self { keyspace, level, from, until, limit, query, is_descending } = self;
-        (!is_descending).then_some(ClientScan { from, until, limit, level, timeout_micros, keyspace, query })
+        let Self { keyspace, level, from, until, limit, query, is_descending, keys } = self;
+        (!is_descending && keys.is_none()).then_some(ClientScan {
+            from,
+            until,
+            limit,
+            level,
+            timeout_micros,
+            keyspace,
+            query,
+        })
     }
 }
 
 impl From<ClientScan> for ReadPage {
     fn from(ClientScan { from, until, limit, level, keyspace, query, .. }: ClientScan) -> Self {
         let until = if query.is_some() { Bytes::new() } else { until };
-        Self { keyspace, level, from, until, limit, query, is_descending: false }
+        Self { keyspace, level, from, until, limit, query, is_descending: false, keys: None }
     }
 }
 

@@ -21,7 +21,7 @@ macro_rules! protobuf_payloads {
     ($($message:ty),+ $(,)?) => {$(
         impl $crate::requests::Payload for $message {
             fn into_bytes(self) -> bytes::Bytes {
-                prost::Message::encode_to_vec(&self).into()
+                stormglass_model::versioning::encode_transient(&self)
             }
 
             fn from_bytes(bytes: bytes::Bytes) -> Option<Self> {

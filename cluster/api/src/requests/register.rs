@@ -46,7 +46,20 @@ pub enum RegisterOperation {
     /// `None` deletes.
     Write(Option<Bytes>),
     Modify(Modification),
+    /// Writes an item of a table, with a condition or an update that `stormglass-items` has encoded. If that fails or changes nothing,
+    /// the reply is the current item.
+    ChangeItem(Bytes, Returned),
     Upkeep(Upkeep),
+}
+
+/// The value that a write returns, and that its receipt must therefore keep.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
+pub enum Returned {
+    Nothing = 0,
+    /// Only for a write that leaves one.
+    NewValue = 1,
+    /// Empty if there was none.
+    OldValue = 2,
 }
 
 /// An operation with its preconditions.
@@ -118,6 +131,7 @@ impl RegisterCommand {
     /// What it uses that the released form of the request lacks.
     pub fn feature(&self) -> Option<Feature> {
         match &self.operation {
+            RegisterOperation::ChangeItem(..) => Some(Feature::ItemChanges),
             _ if self.idempotency_key.is_some() || self.never_waits || !self.requirements.is_empty() => {
                 Some(Feature::Transactions)
             }
@@ -135,7 +149,15 @@ impl RegisterCommand {
     }
 
     pub fn is_write(&self) -> bool {
-        matches!(self.operation, RegisterOperation::Write(_) | RegisterOperation::Modify(_))
+        !matches!(self.operation, RegisterOperation::Read | RegisterOperation::Upkeep(_))
+    }
+
+    pub fn returned(&self) -> Returned {
+        match self.operation {
+            RegisterOperation::Modify(_) => Returned::NewValue,
+            RegisterOperation::ChangeItem(_, returned) => returned,
+            _ => Returned::Nothing,
+        }
     }
 
     /// Whether its reply tells anything about the key's value, and so needs the read grant.
@@ -148,7 +170,7 @@ impl RegisterCommand {
     pub fn bytes(&self) -> usize {
         self.requirements.iter().map(Requirement::bytes).sum::<usize>()
             + match &self.operation {
-                RegisterOperation::Write(Some(value)) => value.len(),
+                RegisterOperation::Write(Some(value)) | RegisterOperation::ChangeItem(value, _) => value.len(),
                 RegisterOperation::Modify(Modification::Patch(patch)) => patch.bytes(),
                 _ => 0,
             }
@@ -181,7 +203,7 @@ pub struct RegisterRequest {
 /// The result of a [`RegisterCommand`].
 #[derive(Debug)]
 pub enum RegisterReply {
-    /// With the new value, if the operation computed it.
+    /// With the value that the operation returns.
     Applied(WriteReply, Option<Bytes>),
     /// The state that was read, or on which the condition failed.
     Current(GetReply),

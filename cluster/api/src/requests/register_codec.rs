@@ -12,7 +12,7 @@ use stormglass_protocol::wire::{ChangeCondition, Version};
 use super::payload::protobuf_payloads;
 use super::{
     Condition, Current, GetReply, Payload, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest,
-    Requirement, Resolution, Segment, Staged, Staging, Upkeep, WriteOptions, WriteReply,
+    Requirement, Resolution, Returned, Segment, Staged, Staging, Upkeep, WriteOptions, WriteReply,
 };
 
 protobuf_payloads!(Encoded, EncodedReply);
@@ -90,7 +90,7 @@ struct Encoded {
     schema_version: Option<u32>,
     #[prost(uint64, optional, tag = "6")]
     revision: Option<u64>,
-    #[prost(oneof = "EncodedOperation", tags = "7, 8, 9, 10, 11, 12, 15, 25, 26, 27, 28, 29")]
+    #[prost(oneof = "EncodedOperation", tags = "7, 8, 9, 10, 11, 12, 15, 25, 26, 27, 28, 29, 31")]
     operation: Option<EncodedOperation>,
     /// The path of an increment.
     #[prost(string, tag = "13")]
@@ -118,6 +118,9 @@ struct Encoded {
     /// Of a commit.
     #[prost(uint32, tag = "30")]
     transaction_changes: u32,
+    /// Of a change of an item.
+    #[prost(enumeration = "Returned", tag = "32")]
+    returned: i32,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -146,6 +149,8 @@ enum EncodedOperation {
     ReadOutbox(u32),
     #[prost(message, tag = "29")]
     Trim(Version),
+    #[prost(bytes = "bytes", tag = "31")]
+    ChangeItem(Bytes),
 }
 
 impl Payload for Box<RegisterRequest> {
@@ -154,7 +159,12 @@ impl Payload for Box<RegisterRequest> {
         let WriteOptions { schema_version, expiry, keeps_expiry } = command.options;
         let mut path = String::new();
         let mut transaction_changes = 0;
+        let mut returned = Returned::Nothing;
         let operation = Some(match command.operation {
+            RegisterOperation::ChangeItem(change, wanted) => {
+                returned = wanted;
+                EncodedOperation::ChangeItem(change)
+            }
             RegisterOperation::Upkeep(Upkeep::Resolve(Resolution { transaction, is_committed, changes })) => {
                 transaction_changes = changes;
                 if is_committed { EncodedOperation::Commit(transaction) } else { EncodedOperation::Abort(transaction) }
@@ -194,6 +204,7 @@ impl Payload for Box<RegisterRequest> {
             never_waits: command.never_waits,
             is_key_generated: command.is_key_generated,
             transaction_changes,
+            returned: returned.into(),
         }
         .into_bytes()
     }
@@ -209,6 +220,9 @@ impl Payload for Box<RegisterRequest> {
             RegisterOperation::Upkeep(Upkeep::Resolve(Resolution { transaction, is_committed, changes }))
         };
         let operation = match encoded.operation? {
+            EncodedOperation::ChangeItem(change) => {
+                RegisterOperation::ChangeItem(change, encoded.returned.try_into().ok()?)
+            }
             EncodedOperation::Commit(id) => resolve(id, true),
             EncodedOperation::Abort(id) => resolve(id, false),
             EncodedOperation::Rewrite(_) => RegisterOperation::Upkeep(Upkeep::Rewrite),

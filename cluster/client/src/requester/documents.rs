@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{Condition, GetReply, RegisterCommand, RegisterOperation, RegisterReply, WriteOptions};
+use stormglass_api::{Condition, GetReply, RegisterCommand, RegisterOperation, RegisterReply, Returned, WriteOptions};
 use stormglass_model::documents::{Decimal, DocumentError, Modification, Patch};
 use stormglass_model::versioning::Stamp;
 use stormglass_protocol::outcome::{Error, ErrorCode, Level, Outcome, Reported};
@@ -73,6 +73,24 @@ impl Requester {
         timeout: Duration,
     ) -> BoxFuture<'a, Reported<Patched>> {
         Box::pin(self.modify(key, Modification::Increment { path: path.to_string(), by }, version, level, timeout))
+    }
+
+    /// Has the proposer of an item evaluate an encoded change. Returns the value that was asked for, or the item if nothing was written.
+    #[inline(never)]
+    pub fn change_item(
+        &mut self,
+        key: Bytes,
+        (change, returned): (Bytes, Returned),
+        timeout: Duration,
+    ) -> BoxFuture<'_, Reported<Result<Option<Bytes>, Versioned>>> {
+        let command = RegisterCommand::new(key, RegisterOperation::ChangeItem(change, returned));
+        Box::pin(async move {
+            self.register(command, Some(Level::Quorum), timeout).await.and_then(|reply| match reply {
+                RegisterReply::Applied(_, value) => Ok(Ok(value.filter(|value| !value.is_empty()))),
+                RegisterReply::Current(GetReply { value, version, .. }) => Ok(Err(Versioned { value, version })),
+                _ => Err(super::malformed()),
+            })
+        })
     }
 
     async fn modify(

@@ -13,6 +13,7 @@ use stormglass_model::documents::{DocumentError, Refinement};
 use stormglass_model::limits::MAX_SCAN_ROWS;
 use stormglass_model::order::Order;
 use stormglass_model::versioning::Stamp;
+use stormglass_protocol::message::KeyRange;
 use stormglass_protocol::outcome::{Error, ErrorCode, Level, Reported};
 use stormglass_protocol::wire::{IndexQuery, QueryCost};
 use stormglass_world::WallTime;
@@ -28,6 +29,7 @@ pub struct Search {
     pub(crate) index: Option<Wanted>,
     pub(crate) refinement: Refinement,
     order: Order,
+    keys: Option<KeyRange>,
 }
 
 impl Search {
@@ -45,6 +47,13 @@ impl Search {
     #[doc(hidden)]
     pub fn positions(index: &str, from: Bytes, until: Bytes) -> Self {
         Self { range: (from, until), ..Self::index(Wanted { on: index.to_string(), ..Wanted::default() }) }
+    }
+
+    /// Restricts an index query to the rows with these keys. Needs cluster version 5.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn among_keys(self, keys: Option<(Bytes, Bytes)>) -> Self {
+        Self { keys: keys.map(|(from, until)| KeyRange { from, until }), ..self }
     }
 
     /// Filters the rows, or returns only some of their fields.
@@ -169,6 +178,7 @@ impl Requester {
             limit: u32::try_from(limit).unwrap_or(u32::MAX),
             query: search.index.clone().map(query),
             is_descending: search.order == Order::Descending,
+            keys: search.keys.clone(),
         }
     }
 

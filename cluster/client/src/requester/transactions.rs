@@ -60,6 +60,12 @@ impl Item {
         Self::new(keyspace, key, RegisterOperation::Modify(increment))
     }
 
+    /// Writes an item of a table by an encoded change. One that fails cancels the transaction, like a requirement.
+    #[doc(hidden)]
+    pub fn change_item(table: impl Into<String>, key: impl Into<Bytes>, change: Bytes) -> Self {
+        Self::new(table, key, RegisterOperation::ChangeItem(change, stormglass_api::Returned::Nothing))
+    }
+
     /// Cancels the transaction unless the key meets this requirement, and all earlier ones.
     pub fn when(mut self, requirement: Requirement) -> Self {
         self.0.command.requirements.push(requirement);

@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use serde_json::{Value as Json, json};
 
 use super::get::{projection, shown};
-use super::mutation::{Draft, Mutation, Verb};
+use super::mutation::{Draft, Mutation, Verb, wanted_image};
 use super::{Call, object};
 use crate::capacity::{Capacity, asks_for_metrics, collection_metrics};
 use crate::error::{Error, Result};
@@ -214,7 +214,7 @@ pub(super) async fn write(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     let drafts = drafts.collect::<Result<Vec<_>>>()?;
     let mut mutations: Vec<Mutation> = Vec::new();
     for ((name, _), draft) in entries.iter().zip(drafts) {
-        let mutation = draft.on(call.table(table_name(name)).await?);
+        let mutation = Mutation::new(draft, call.table(table_name(name)).await?);
         let mutation =
             mutation.map_err(|fault| if let Refusal::Mismatch(_) = fault { mismatch() } else { fault.into() })?;
         if mutations.iter().any(|other| other.address == mutation.address) {
@@ -225,7 +225,7 @@ pub(super) async fn write(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     }
     let mut pending = Vec::new();
     for mutation in &mutations {
-        pending.push(mutation.apply(call, capacity.is_wanted()));
+        pending.push(mutation.apply(call, wanted_image("NONE", capacity.is_wanted())));
     }
     let results = join_all(pending).await;
     check_results(&results)?;

@@ -69,6 +69,7 @@ pub(crate) async fn sweep_page(call: Call<'_>, name: &str, boundary: Option<Byte
     let at = |seconds: u64| tables::position(&tables::index_value(&[Number::from(seconds).bytes()]), &[]);
     let now = call.store.agreed_micros().await / 1_000_000;
     let range = Range {
+        keys: None,
         table: name,
         index: Some(vec![attribute]),
         from: boundary.unwrap_or_else(|| at(now.saturating_sub(AGE_SECONDS_MAX))),

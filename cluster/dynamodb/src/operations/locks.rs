@@ -22,6 +22,11 @@ pub(super) fn contended() -> Error {
 }
 
 impl Locks {
+    /// `None` if another request has the item.
+    pub(super) async fn try_take(&self, address: Address) -> Option<Turn<'_, Address>> {
+        self.0.take(vec![address], async {}).await
+    }
+
     pub(super) async fn take(&self, store: &dyn Store, addresses: Vec<Address>) -> Result<Turn<'_, Address>> {
         self.0.take(addresses, async { store.sleep(WAIT_MAX).await }).await.ok_or_else(contended)
     }

@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use serde_json::Value as Json;
+use stormglass_node::Feature;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::tables::index_name;
 
@@ -37,7 +38,9 @@ pub(super) struct Search<'r> {
     pub(super) start: Option<Item>,
     pub(super) filter: Option<Condition>,
     pub(super) projection: Option<Projection>,
-    /// The segment, and their number.
+    /// In an index, the table's keys that it reads.
+    pub(super) keys: Option<Bounds>,
+    /// Below cluster version 5, a segment reads the whole index and selects its items. This is the segment, and their number.
     pub(super) segment: Option<(u64, u64)>,
 }
 
@@ -108,6 +111,7 @@ impl<'r> Search<'r> {
             start,
             filter,
             projection: scope.projection()?,
+            keys: None,
             segment: None,
         })
     }
@@ -207,6 +211,7 @@ impl<'r> Search<'r> {
                 index: view.index.map(|index| index.key.attributes().cloned().collect()),
                 from: bounds.from.clone(),
                 until: bounds.until.clone(),
+                keys: self.keys.clone().map(|keys| (keys.from, keys.until)),
                 is_descending: self.is_descending,
                 limit: (self.limit - found.scanned).clamp(page_rows_min, MAX_SCAN_ROWS),
                 is_consistent: self.is_consistent,
@@ -299,7 +304,7 @@ pub(super) async fn query(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     let condition = scope.condition("KeyConditionExpression")?;
     let legacy_filter = legacy::filter(request, "QueryFilter")?;
     let legacy_condition = legacy::tests(request, "KeyConditions")?;
-    let search = Search { is_descending, ..Search::read(request, &mut scope, legacy_filter)? };
+    let mut search = Search { is_descending, ..Search::read(request, &mut scope, legacy_filter)? };
     let condition = match condition {
         Some(condition) => KeyCondition::of_expression(condition),
         None => KeyCondition::of_legacy(legacy_condition),
@@ -314,6 +319,7 @@ pub(super) async fn query(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     let view = search.view(&table)?;
     let position = search.start.as_ref().map(|start| view.position(start)).transpose()?;
     let mut bounds = view.bounds(&condition)?;
+    search.keys = view.local_keys(&condition).filter(|_| call.store.supports(Feature::IndexKeyRanges));
     if let Some((start, position)) = search.start.as_ref().zip(position) {
         view.check_start(start, &condition)?;
         bounds.pass(position, is_descending);
@@ -334,7 +340,7 @@ pub(super) async fn scan(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let legacy = ["AttributesToGet", "ScanFilter", "ConditionalOperator"];
     let mut scope = Scope::new(request, &legacy, &["ProjectionExpression", "FilterExpression"], Dialect::Single)?;
     let mut search = Search::read(request, &mut scope, legacy::filter(request, "ScanFilter")?)?;
-    search.segment = match (request.integer("Segment")?, request.integer("TotalSegments")?) {
+    let segment = match (request.integer("Segment")?, request.integer("TotalSegments")?) {
         (None, None) => Ok(None),
         (Some(segment), Some(total)) if segment < total => Ok(Some((segment as u64, total as u64))),
         (Some(_), Some(_)) => Err("The Segment parameter is zero-based and must be less than parameter TotalSegments"),
@@ -345,12 +351,18 @@ pub(super) async fn scan(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     scope.finish()?;
     let table = search.table(call, name).await?;
     let view = search.view(&table)?;
-    let mut bounds = search.segment.map(|(segment, total)| view.segment(segment, total)).unwrap_or_default();
+    let keys = segment.map(|(segment, total)| View::segment(segment, total));
+    let mut bounds = Bounds::default();
+    match view.index {
+        None => bounds = keys.unwrap_or_default(),
+        Some(_) if call.store.supports(Feature::IndexKeyRanges) => search.keys = keys,
+        Some(_) => search.segment = segment,
+    }
     if let Some(start) = &search.start {
         view.check_types(start)?;
         bounds.pass(view.position(start)?, false);
         if let Some((segment, total)) =
-            search.segment.filter(|&(segment, total)| view.index.is_none() && view.segment_of(start, total) != segment)
+            segment.filter(|&(segment, total)| view.index.is_none() && view.segment_of(start, total) != segment)
         {
             return Err(Error::invalid(format!(
                 "The provided starting key is invalid: Invalid ExclusiveStartKey. Please use ExclusiveStartKey with correct Segment. \

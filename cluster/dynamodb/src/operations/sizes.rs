@@ -98,6 +98,7 @@ impl Sample {
 async fn measure(call: Call<'_>, table: &Table) -> Result<Sizes> {
     let mut sample = Sample::default();
     let mut range = Range {
+        keys: None,
         table: &table.name,
         index: None,
         from: Bytes::new(),

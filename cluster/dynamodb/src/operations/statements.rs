@@ -12,7 +12,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use serde_json::{Value as Json, json};
 
-use super::mutation::{Draft, Images, Mutation, Verb};
+use super::mutation::{Draft, Images, Mutation, Verb, wanted_image};
 use super::transact::{read_together, read_token, write_together};
 use super::write::check_on_failure;
 use super::{Call, object, select};
@@ -121,7 +121,7 @@ impl Single {
             let key = selected_key(statement, &table, "BatchExecuteStatement")?;
             return Ok(Self::Read { table, key, is_consistent: entry.flag("ConsistentRead")?.unwrap_or(false) });
         }
-        Ok(Self::Write(Box::new(draft(entry, statement, &table)?.on(table)?)))
+        Ok(Self::Write(Box::new(Mutation::new(draft(entry, statement, &table)?, table)?)))
     }
 
     fn address(&self) -> Option<Address> {
@@ -137,7 +137,9 @@ impl Single {
             Self::Read { table, key, is_consistent } => {
                 Ok(Images { old: select::get(call, table, key, *is_consistent).await?, new: None })
             }
-            Self::Write(mutation) => mutation.apply(call, statement.returning.is_some() || capacity.is_wanted()).await,
+            Self::Write(mutation) => {
+                mutation.apply(call, wanted_image(statement.returning.unwrap_or("NONE"), capacity.is_wanted())).await
+            }
         }
     }
 

@@ -6,6 +6,8 @@
 //!        ╰──────────────────────────── one has changed ◀───────────────────────────────╯
 //! ```
 //!
+//! From the second attempt on, the proposers of the items decide again, and only a condition that fails there repeats it.
+//!
 //! The node stores a `ClientRequestToken` with the commit. A repeat may find its own conditions false, so it asks before it is cancelled.
 
 use std::collections::BTreeSet;
@@ -231,7 +233,7 @@ pub(super) async fn write_together(
     let bytes: usize = drafts.iter().map(|(_, draft)| value::size(&draft.given)).sum();
     let mut actions = Vec::new();
     for (name, draft) in drafts {
-        actions.push(reason(draft.on(call.table(name).await?))?);
+        actions.push(reason(Mutation::new(draft, call.table(name).await?))?);
     }
     check_distinct(actions.iter().flatten().map(|mutation| &mutation.address))?;
     if bytes > MAX_TRANSACTION_BYTES {
@@ -281,10 +283,14 @@ impl Attempts<'_> {
                 let images = decided.into_iter().map(|decision| decision.map(|(images, _)| images).unwrap_or_default());
                 return Ok((true, images.collect()));
             }
-            let (images, writes): (Vec<Images>, Vec<Write>) = decided.into_iter().flatten().unzip();
+            let (images, mut writes): (Vec<Images>, Vec<Write>) = decided.into_iter().flatten().unzip();
             let written = images.iter().filter(|images| images.old != images.new).flat_map(|images| &images.new);
-            if written.map(value::size).sum::<usize>() > MAX_TRANSACTION_BYTES {
+            let bytes: usize = written.map(value::size).sum();
+            if bytes > MAX_TRANSACTION_BYTES {
                 return Err(too_large());
+            }
+            if attempt > 0 && bytes < MAX_TRANSACTION_BYTES / 2 {
+                self.leave_to_proposers(&mut writes);
             }
             match store.transact(writes, self.token.clone()).await? {
                 Transacted::Committed => return Ok((false, images)),
@@ -295,6 +301,19 @@ impl Attempts<'_> {
                 }
             }
             attempt += 1;
+        }
+    }
+
+    /// Replaces the expected versions by changes. An item that others update all the time would never be unchanged.
+    fn leave_to_proposers(&self, writes: &mut [Write]) {
+        let bytes_max = MAX_TRANSACTION_BYTES / 4 / writes.len().max(1);
+        for (write, mutation) in writes.iter_mut().zip(self.actions.iter().flatten()) {
+            if write.expected.is_some()
+                && let Some(change) = mutation.change(self.call).filter(|change| change.len() <= bytes_max)
+            {
+                write.effect = Effect::Change(change);
+                write.expected = None;
+            }
         }
     }
 

@@ -3,7 +3,7 @@
 
 use serde_json::Value as Json;
 
-use super::mutation::{Draft, Verb};
+use super::mutation::{Draft, Mutation, Verb, wanted_image};
 use super::{Call, object};
 use crate::capacity::{Capacity, asks_for_metrics, collection_metrics};
 use crate::error::{Error, Result};
@@ -76,11 +76,11 @@ pub(super) async fn write_item(call: Call<'_>, verb: Verb, request: Members<'_>)
     let Wanted { table, values, mut capacity, has_metrics } =
         if verb == Verb::Update { of_update(request) } else { of_put_or_delete(verb, request) }?;
     let draft = Draft::read(verb, request, Dialect::Single).map_err(Error::of_single_write)?;
-    let mutation = draft.on(call.table(table).await?)?;
+    let mutation = Mutation::new(draft, call.table(table).await?)?;
     let table = &mutation.table;
     let update = &mutation.draft.update;
     update.check_size()?;
-    let images = mutation.apply(call, values != "NONE" || capacity.is_wanted()).await?;
+    let images = mutation.apply(call, wanted_image(values, capacity.is_wanted())).await?;
     capacity.write(table, images.old.as_ref(), images.new.as_ref());
     Ok(object([
         ("Attributes", images.returned(values, update).as_ref().map(item_json)),

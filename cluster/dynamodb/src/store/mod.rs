@@ -11,6 +11,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use stormglass_node::Feature;
 use stormglass_node::access::Need;
+pub use stormglass_node::client::Returned;
 use stormglass_node::client::{Change, Cursor, Start};
 use stormglass_node::metadata::TableDefinition;
 use stormglass_node::tables::KeyAttribute;
@@ -46,6 +47,8 @@ pub enum Effect {
     Delete,
     /// Nothing; only in a transaction.
     Keep,
+    /// What its proposer makes of this encoded change; only in a transaction. A change that fails counts as outdated.
+    Change(Bytes),
 }
 
 /// A write of one key.
@@ -86,6 +89,8 @@ pub struct Range<'a> {
     pub from: Bytes,
     /// Exclusive; empty for no end.
     pub until: Bytes,
+    /// In an index, only the items whose keys are in this half-open range.
+    pub keys: Option<(Bytes, Bytes)>,
     /// Whether it is read from its end.
     pub is_descending: bool,
     /// The most rows in a page.
@@ -141,6 +146,14 @@ pub trait Store: Send + Sync {
     fn page<'a>(&'a self, range: &'a Range<'a>) -> Pending<'a, Page>;
     /// Writes a key. If that is not as expected, returns what it has.
     fn write(&self, write: Write) -> Pending<'_, Result<(), Stored>>;
+    /// Has the proposer of a key evaluate an encoded change, and returns the item that is asked for. If nothing is written, returns what
+    /// the key has.
+    fn change<'a>(
+        &'a self,
+        address: &'a Address,
+        change: Bytes,
+        returned: Returned,
+    ) -> Pending<'a, Result<Option<Bytes>, Stored>>;
     /// Writes all keys or none.
     fn transact(&self, writes: Vec<Write>, token: Option<Token>) -> Pending<'_, Transacted>;
 

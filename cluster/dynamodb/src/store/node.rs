@@ -21,7 +21,7 @@ use stormglass_node::tables::index_name;
 use stormglass_node::world::ClusterWorld;
 use stormglass_world::AnyClusterWorld;
 
-use super::{Address, Cut, Effect, Page, Pending, Range, Store, Stored, Token, Transacted, Write};
+use super::{Address, Cut, Effect, Page, Pending, Range, Returned, Store, Stored, Token, Transacted, Write};
 use crate::error::{Error, ErrorKind, Result};
 use crate::table::{Entry, Table};
 
@@ -262,7 +262,7 @@ impl Store for NodeStore {
             let from = range.from.clone();
             let until = range.until.clone();
             let search = match &range.index {
-                Some(key) => Search::positions(&index_name(key), from, until),
+                Some(key) => Search::positions(&index_name(key), from, until).among_keys(range.keys.clone()),
                 None => Search::keys(from, until),
             };
             let search = &search.descending(range.is_descending);
@@ -294,12 +294,28 @@ impl Store for NodeStore {
         })
     }
 
+    fn change<'a>(
+        &'a self,
+        Address { table, key }: &'a Address,
+        change: Bytes,
+        returned: Returned,
+    ) -> Pending<'a, std::result::Result<Option<Bytes>, Stored>> {
+        Box::pin(async move {
+            let change = &change;
+            let changed = self.call(table, |mut client, left| async move {
+                client.change_item(key.clone(), (change.clone(), returned), left).await
+            });
+            Ok(changed.await?.map_err(|current| current.value.zip(current.version)))
+        })
+    }
+
     fn transact(&self, writes: Vec<Write>, token: Option<Token>) -> Pending<'_, Transacted> {
         let item = |Write { address: Address { table, key }, effect, expected }| {
             let item = match effect {
                 Effect::Put(item) | Effect::Expire(item) => Item::put(table, key, item),
                 Effect::Delete => Item::delete(table, key),
                 Effect::Keep => Item::get(table, key),
+                Effect::Change(change) => Item::change_item(table, key, change),
             };
             let requirement = expected.map(|version| version.map_or(Requirement::Absent, Requirement::Version));
             requirement.into_iter().fold(item, Item::when)

@@ -6,17 +6,10 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value as Json, json};
+use stormglass_items::keys::KeySchema;
 use stormglass_node::tables::KeyAttribute;
 
 use super::Stream;
-
-/// Only a global index has several attributes in a part.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct KeySchema {
-    pub(crate) hash: Vec<KeyAttribute>,
-    pub(crate) range: Vec<KeyAttribute>,
-}
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -98,22 +91,6 @@ pub(crate) struct Description {
     /// Extended: in an archive, the name of the deleted table.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) former_name: Option<String>,
-}
-
-impl KeySchema {
-    pub(crate) fn attributes(&self) -> impl Iterator<Item = &KeyAttribute> + Clone {
-        self.hash.iter().chain(&self.range)
-    }
-
-    pub(crate) fn has(&self, name: &str) -> bool {
-        self.attributes().any(|attribute| attribute.name == name)
-    }
-
-    pub(crate) fn json(&self) -> Json {
-        let hash = self.hash.iter().map(|attribute| (attribute, "HASH"));
-        let kinds = hash.chain(self.range.iter().map(|attribute| (attribute, "RANGE")));
-        kinds.map(|(attribute, kind)| json!({ "AttributeName": attribute.name, "KeyType": kind })).collect()
-    }
 }
 
 impl Description {

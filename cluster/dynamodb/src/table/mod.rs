@@ -12,13 +12,13 @@ mod keys;
 mod ranges;
 mod stream;
 
+pub(crate) use stormglass_items::keys::{KeySchema, Refusal, mismatch};
 use stormglass_node::metadata::TableDefinition;
 use stormglass_node::tables::KeyAttribute;
 
 pub use self::cut::Cut;
 pub(crate) use self::cut::Entry;
-pub(crate) use self::description::{Description, Index, KeySchema, OnDemand, Throughput, Warm};
-pub(crate) use self::keys::{Refusal, mismatch};
+pub(crate) use self::description::{Description, Index, OnDemand, Throughput, Warm};
 pub(crate) use self::ranges::{Bounds, View};
 pub(crate) use self::stream::Stream;
 use crate::error::{Error, Result};

@@ -3,9 +3,9 @@
 //! A position is a key of the table, or in an index an index value followed by the key (`stormglass_node::tables`).
 
 use bytes::Bytes;
+use stormglass_items::keys::{empty, payload};
 use stormglass_node::tables::{self, KeyAttribute};
 
-use super::keys::{empty, payload};
 use super::{Index, KeySchema, Table};
 use crate::error::{Error, Result};
 use crate::expression::{Comparator, KeyCondition, KeyTest};
@@ -199,17 +199,25 @@ impl<'t> View<'t> {
         }))
     }
 
-    /// The range of one of `total` segments. In an index that is everything, and [`View::segment_of`] selects.
-    pub(crate) fn segment(self, segment: u64, total: u64) -> Bounds {
+    /// The table's keys in one of `total` segments. A segment of an index has the same, and so lies in few partitions too.
+    pub(crate) fn segment(segment: u64, total: u64) -> Bounds {
         let first = |segment: u64| match u64::try_from((u128::from(segment) << 64).div_ceil(total.into())) {
-            Ok(token) if self.index.is_none() => Bytes::copy_from_slice(&token.to_be_bytes()),
-            _ => Bytes::new(),
+            Ok(token) => Bytes::copy_from_slice(&token.to_be_bytes()),
+            Err(_) => Bytes::new(),
         };
         Bounds { from: first(segment), until: first(segment + 1) }
     }
 
+    /// An item's segment, by the partition key of this table or index.
     pub(crate) fn segment_of(self, item: &Item, total: u64) -> u64 {
         let first = item.get(&self.key().hash[0].name).and_then(Value::sort_bytes).unwrap_or_default();
         ((u128::from(tables::token(first)) * u128::from(total)) >> 64) as u64
+    }
+
+    /// The table's keys that a query of a local index can find.
+    pub(crate) fn local_keys(self, condition: &KeyCondition) -> Option<Bounds> {
+        self.index.filter(|index| index.is_local)?;
+        let prefix = tables::key(&[condition.of(&self.key().hash[0].name)?.equal_to()?.sort_bytes()?]);
+        Some(Bounds { from: prefix.clone().into(), until: after(prefix).into() })
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{BatchPut, Changed, Client, Condition, Patched, Transacted, Transaction, Written};
+use super::{BatchPut, Changed, Client, Condition, Patched, Returned, Transacted, Transaction, Versioned, Written};
 use crate::cells::{Address, Deleted};
 use crate::documents::{Decimal, Patch};
 use crate::outcome::{Completed, Error, Failure, Level};
@@ -144,6 +144,17 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Completed<Changed> {
         self.requester.put_or_delete_if(key, value, condition.into(), level.into(), timeout).await.into()
+    }
+
+    /// Has the proposer of an item evaluate an encoded change. Returns the value that was asked for, or the item if nothing was written.
+    #[doc(hidden)]
+    pub async fn change_item(
+        &mut self,
+        key: Bytes,
+        change: (Bytes, Returned),
+        timeout: Duration,
+    ) -> Result<Result<Option<Bytes>, Versioned>, Error> {
+        self.requester.change_item(key, change, timeout).await.result
     }
 
     /// Applies a patch atomically. If `version` is given, the document must have that version.

@@ -2,16 +2,19 @@
 //! Nothing here does I/O.
 
 use bytes::Bytes;
+use stormglass_items::change::{self as items, Decision};
+use stormglass_world::probe;
 
 use super::linearizable::unexpected;
 use crate::api::{
-    GetReply, ItemReply, KeyOf, RegisterCommand, RegisterOperation, RegisterReply, Staged, Staging, WriteReply,
+    GetReply, ItemReply, KeyOf, RegisterCommand, RegisterOperation, RegisterReply, Returned, Staged, Staging,
+    WriteReply,
 };
 use crate::context::Target;
 use crate::coordinator::vote_failures::result_not_kept;
 use crate::data_model::{Rules, Stated};
 use crate::limits;
-use crate::outcome::Error;
+use crate::outcome::{Error, ErrorCode};
 use crate::register::{Condition, Current, Effect, Ended, Rejection, Requirement, Update, Upkeep, Wanted, Written};
 use crate::versioning::{Expiry, Stamp, Tagged};
 
@@ -62,7 +65,7 @@ fn update(command: &RegisterCommand, keyspace: u32, rules: Rules) -> Result<Upda
         }
     });
     update.is_poll = command.condition == Some(Condition::Absent);
-    update.returns_value = matches!(command.operation, RegisterOperation::Modify(_));
+    update.returned = command.returned();
     Ok(update)
 }
 
@@ -92,7 +95,34 @@ fn change(command: &RegisterCommand, rules: &Rules) -> Result<Change, Error> {
                 })
             })
         }
+        RegisterOperation::ChangeItem(encoded, returned) => item_change((&encoded, returned), rules.clone(), stated)?,
     })
+}
+
+/// A receipt may drop a larger result, and a write that is sent again after a failover could then not return it.
+const RETURNED_ITEM_BYTES_MAX: usize = 1 << 10;
+
+/// An item never has an expiry of the node's: the endpoint applies DynamoDB's time to live. If a large item is to be returned, the change
+/// is declined, and the endpoint makes it by compare-and-set.
+fn item_change((encoded, returned): (&[u8], Returned), rules: Rules, stated: Stated) -> Result<Change, Error> {
+    if !rules.holds_items() {
+        return Err(Error::invalid(ErrorCode::UnsupportedOperation, "only a DynamoDB table has items"));
+    }
+    let change = items::Change::decode(encoded).ok_or_else(|| Error::invalid_request("malformed change of an item"))?;
+    probe("table: a proposer evaluates a change");
+    let is_too_large = move |old: Option<&Tagged>, new: Option<&Bytes>| {
+        let image = if returned == Returned::OldValue { old.map(|old| &old.value) } else { new };
+        returned != Returned::Nothing && image.is_some_and(|image| image.len() > RETURNED_ITEM_BYTES_MAX)
+    };
+    Ok(Box::new(move |current| match change.decide(current.value.as_ref().map(|item| &item.value[..])) {
+        Decision::Write(item) if is_too_large(current.value.as_ref(), item.as_ref()) => Effect::Differs,
+        Decision::Write(item) => match item.map(|item| rules.accept(item, stated)).transpose() {
+            Ok(written) => Effect::Write(written.unwrap_or_default()),
+            Err(error) => Effect::Reject(Rejection::Invalid(error)),
+        },
+        Decision::Keep => Effect::Keep,
+        Decision::Fail => Effect::Differs,
+    }))
 }
 
 /// Whether a stored value is the expected one, which may be in the schema version that is not served.
@@ -134,9 +164,9 @@ pub(super) fn reply(
         Ended::Holds(current) if is_stored => Ok(RegisterReply::Stored(current)),
         Ended::Holds(current) | Ended::Differs(current) => Ok(RegisterReply::Current(served(current, rules))),
         Ended::Made(version, Written { value, warnings }) => {
-            let computed = match command.operation {
-                RegisterOperation::Modify(_) => Some(rules.serve(value.ok_or_else(|| result_not_kept(version))?)),
-                _ => None,
+            let computed = match command.returned() {
+                Returned::Nothing => None,
+                _ => Some(rules.serve(value.ok_or_else(|| result_not_kept(version))?)),
             };
             Ok(RegisterReply::Applied(WriteReply { version, warnings }, computed))
         }

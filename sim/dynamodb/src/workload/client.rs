@@ -50,10 +50,10 @@ pub(super) struct Client {
 impl Client {
     pub(super) async fn step(&mut self) {
         self.serial += 1;
-        match self.sdk.rng.below(12) {
+        match self.sdk.rng.below(13) {
             0 | 1 => self.transfer().await,
             2 => self.audit().await,
-            3 => self.count().await,
+            3 | 12 => self.count().await,
             4 | 5 => self.raise_cell().await,
             6 | 7 => self.read_cell().await,
             8 | 9 => self.query_cells().await,
@@ -107,13 +107,16 @@ impl Client {
     }
 
     async fn count(&mut self) {
+        let returns_old = self.sdk.rng.chance(1, 2);
         let request = json!({
             "TableName": TABLE, "Key": key("counter", 0), "UpdateExpression": "ADD hits :one",
-            "ExpressionAttributeValues": { ":one": n(1) }, "ReturnValues": "UPDATED_NEW",
+            "ExpressionAttributeValues": { ":one": n(1) }, "ReturnValues": if returns_old { "UPDATED_OLD" } else { "UPDATED_NEW" },
         });
         let answer = self.sdk.call("UpdateItem", request, &[]).await;
         self.ledger.counts_in_doubt += answer.in_doubt;
-        self.ledger.counts.extend(answer.is_ok().then(|| number(&answer.body["Attributes"], "hits")));
+        self.ledger
+            .counts
+            .extend(answer.is_ok().then(|| number(&answer.body["Attributes"], "hits") + i64::from(returns_old)));
     }
 
     fn cell_owner(&self) -> String {

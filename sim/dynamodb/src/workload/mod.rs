@@ -190,8 +190,11 @@ impl Tables {
             );
         }
         self.check_items(&items);
-        let request = json!({ "TableName": TABLE, "IndexName": "by-height", "ConsistentRead": true });
-        let indexed = self.administrator.items("Scan", request, &[]).await.ok_or("the index cannot be scanned")?;
+        let mut indexed = Vec::new();
+        for segment in 0..3 {
+            let request = json!({ "TableName": TABLE, "IndexName": "by-height", "ConsistentRead": true, "Segment": segment, "TotalSegments": 3 });
+            indexed.extend(self.administrator.items("Scan", request, &[]).await.ok_or("the index cannot be scanned")?);
+        }
         let by_place = |items: Vec<Json>| BTreeMap::from_iter(items.into_iter().map(|item| (place_of(&item), item)));
         let (indexed, mut items) = (by_place(indexed), by_place(items));
         let mut replayed = self

@@ -18,7 +18,7 @@ use crate::coordinator::{Listed, ScanOrder};
 use crate::data_model::{DataModel, Definition};
 use crate::documents::{Query, key_of};
 use crate::interceptor::WorkerKind;
-use crate::message::IndexRange;
+use crate::message::{IndexRange, KeyRange};
 use crate::metadata::Index;
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::IndexWork;
@@ -40,6 +40,7 @@ pub(crate) struct IndexScan {
     query: Query,
     /// Whether all nodes can order a range by whole values.
     in_value_order: bool,
+    keys: Option<KeyRange>,
 }
 
 impl IndexScan {
@@ -67,7 +68,12 @@ impl IndexScan {
         };
         let query = model.query(index.on.definition(), query)?;
         let in_value_order = placement.supports(Feature::IndexValueOrder);
-        Ok(Self { name, index, query: query.in_value_order(in_value_order), in_value_order })
+        Ok(Self { name, index, query: query.in_value_order(in_value_order), in_value_order, keys: None })
+    }
+
+    /// Restricts it to the rows with these keys.
+    pub(crate) fn among(self, keys: Option<KeyRange>) -> Self {
+        Self { keys, ..self }
     }
 
     /// The cost of a page.
@@ -94,7 +100,12 @@ impl ScanOrder for IndexScan {
     }
 
     fn range(&self) -> IndexRange {
-        IndexRange { id: self.index.id, bounds: self.query.bounds(), in_value_order: self.in_value_order }
+        let keys = self.keys.clone();
+        IndexRange { id: self.index.id, bounds: self.query.bounds(), in_value_order: self.in_value_order, keys }
+    }
+
+    fn keys(&self) -> Option<&KeyRange> {
+        self.keys.as_ref()
     }
 }
 

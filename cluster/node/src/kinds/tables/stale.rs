@@ -17,7 +17,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::api::GetReply;
 use crate::context::{NodeContext, Outcome, Target};
-use crate::coordinator::{Listed, Listing};
+use crate::coordinator::{Listed, Listing, RUN_ROWS_MIN};
 use crate::replication::{self, Read};
 use crate::versioning::{ReadRow, Stamp};
 
@@ -79,10 +79,20 @@ impl StaleReads {
         if let Some(own) = &own
             && own.rows.iter().all(|(key, row)| self.is_committed(keyspace, key, row))
         {
-            probe("table: one replica answers a scan");
             let live = own.rows.iter().filter_map(|(key, row)| Some((key.clone(), (row.tagged()?, row.version()))));
-            let (rows, next, sent) = (live.collect(), own.next.clone(), own.rows.len());
-            return Outcome::of(Ok(Listed { rows, next, nodes: 1, sent, read_again: 0 }));
+            let page =
+                Listed { rows: live.collect(), next: own.next.clone(), nodes: 1, sent: own.rows.len(), read_again: 0 };
+            // A quorum can skip a long run of tombstones, which one replica would have to page through each time.
+            if page.rows.is_empty() && page.next.is_some() && page.sent >= RUN_ROWS_MIN.get() {
+                let mut briefly = target.clone();
+                briefly.timeout /= 4;
+                let outcome = replication::scan(context, &briefly, listing).await;
+                if outcome.completed.result.is_ok() {
+                    return outcome;
+                }
+            }
+            probe("table: one replica answers a scan");
+            return Outcome::of(Ok(page));
         }
         let outcome = replication::scan(context, target, listing).await;
         let Ok(page) = &outcome.completed.result else { return outcome };

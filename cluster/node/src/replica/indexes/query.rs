@@ -14,7 +14,7 @@ use engine::{ScanLimits, Snapshot};
 
 use super::{AGENDA, Stage, prefix};
 use crate::documents::{Query, key_of};
-use crate::message::{IndexRange, ScanRequest};
+use crate::message::{IndexRange, KeyRange, ScanRequest};
 use crate::order::Order;
 use crate::replica::scan::{Merged, ReplicaPage};
 use crate::replica::{Refusal, Replica, engine_key};
@@ -23,12 +23,17 @@ use crate::versioning::ReadRow;
 /// The summaries and displaced documents that one page may read, in bytes.
 const EXAMINED_BYTES_MAX: usize = 256 << 20;
 
+/// What an entry outside the wanted keys counts for.
+const OTHER_KEY_BYTES: usize = 2 << 10;
+
 /// The search for the positions of one page.
 struct Search<'a> {
     query: &'a Query,
     snapshot: &'a Snapshot,
     /// The half-open range of the positions wanted. An empty end is none.
     wanted: (Bytes, Bytes),
+    /// The keys of the rows wanted.
+    keys: KeyRange,
     order: Order,
     limits: ScanLimits,
     found: Merged,
@@ -58,7 +63,8 @@ impl Replica {
                 "the index is still being built on this replica; try again later, or lower the consistency level",
             )
         };
-        let IndexRange { id, bounds, in_value_order } = range.clone();
+        let IndexRange { id, bounds, in_value_order, keys } = range.clone();
+        let keys = keys.unwrap_or_default();
         let index = catalogue.indexes.into_iter().find(|index| index.id == id && index.stage == Stage::Built);
         let query =
             Query::of(self.model.value_format(), index.ok_or_else(not_yet)?.on, bounds).in_value_order(in_value_order);
@@ -67,8 +73,10 @@ impl Replica {
         let limits = ScanLimits { entries: limit, bytes: page_bytes };
         let found = Merged::new(limit, page_bytes, order);
         let wanted = (request.from.clone(), request.until.clone());
-        let mut search = Search { query: &query, snapshot: &snapshot, wanted, order, limits, found, examined_bytes: 0 };
-        for partition in self.placement.held_by(self.node) {
+        let partitions = self.placement.of_range(&keys.from, &keys.until);
+        let mut search =
+            Search { query: &query, snapshot: &snapshot, wanted, keys, order, limits, found, examined_bytes: 0 };
+        for partition in partitions.filter(|partition| self.holds(*partition)) {
             for part in 0..Query::PARTS {
                 self.search(&prefix(keyspace, partition, id), part, &mut search).await?;
             }
@@ -111,10 +119,13 @@ impl Replica {
             let page = self.read_entries(range, search.limits, order, search.snapshot).await?;
             let mut has_excluded = false;
             for (key, summary) in page.entries {
-                search.examined_bytes += summary.value.len();
-                match search.query.may_match(&summary.value) {
-                    true => self.add_position(key.slice(prefix.len()..), search).await?,
-                    false => has_excluded = true,
+                let entry = key.slice(prefix.len()..);
+                let is_other_key = key_of(&entry).is_some_and(|key| !search.keys.contains(&key));
+                search.examined_bytes += if is_other_key { OTHER_KEY_BYTES } else { summary.value.len() };
+                if !is_other_key && search.query.may_match(&summary.value) {
+                    self.add_position(entry, search).await?;
+                } else {
+                    has_excluded = true;
                 }
             }
             let Some(next) = page.next.map(|next| next.slice(prefix.len()..)) else { return Ok(()) };

@@ -12,14 +12,14 @@ use super::{DEPTH_MAX, Item, Number, Value, check_name_length};
 use crate::error::{Error, ErrorKind};
 use crate::request::{self, Members};
 
-pub(crate) const NESTING_MESSAGE: &str =
+pub const NESTING_MESSAGE: &str =
     "Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit";
 
 const TYPES: [&str; 10] = ["S", "N", "B", "BOOL", "NULL", "SS", "NS", "BS", "L", "M"];
 
 /// DynamoDB words some problems in two ways.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Dialect {
+pub enum Dialect {
     Single,
     /// BatchWriteItem and transactions.
     Multiple,
@@ -27,7 +27,7 @@ pub(crate) enum Dialect {
 
 /// What is wrong with a value.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Problem {
+pub enum Problem {
     Malformed(Error),
     /// It has no type, or several.
     Types(&'static str),
@@ -48,7 +48,7 @@ impl Problem {
     }
 
     /// For an attribute of an item.
-    pub(crate) fn error(self) -> Error {
+    pub fn error(self) -> Error {
         match self {
             Self::Malformed(error) => error,
             Self::Types(problem) => Error::invalid(format!(
@@ -62,7 +62,7 @@ impl Problem {
     }
 
     /// For the value of a placeholder.
-    pub(crate) fn of_placeholder(self, placeholder: &str, dialect: Dialect) -> Error {
+    pub fn of_placeholder(self, placeholder: &str, dialect: Dialect) -> Error {
         let is_named = match self {
             Self::Malformed(_) => false,
             Self::Types(_) | Self::EmptySet(_) => true,
@@ -77,16 +77,16 @@ impl Problem {
     }
 }
 
-pub(crate) fn read_item(item: Members<'_>, dialect: Dialect) -> Result<Item, Error> {
+pub fn read_item(item: Members<'_>, dialect: Dialect) -> Result<Item, Error> {
     read_map(item, dialect, 1).map_err(Problem::error)
 }
 
-pub(crate) fn read_key(key: Members<'_>, dialect: Dialect) -> Result<Item, Error> {
+pub fn read_key(key: Members<'_>, dialect: Dialect) -> Result<Item, Error> {
     read_map(key, dialect, 1)
         .map_err(|problem| if let Problem::EmptySet(bare) = problem { bare } else { problem.error() })
 }
 
-pub(crate) fn read_value(json: &Json, dialect: Dialect) -> Result<Value, Problem> {
+pub fn read_value(json: &Json, dialect: Dialect) -> Result<Value, Problem> {
     read(json, dialect, 1)
 }
 
@@ -191,12 +191,12 @@ fn scalar_json(value: &Value) -> Json {
 }
 
 impl Value {
-    pub(crate) fn json(&self) -> Json {
+    pub fn json(&self) -> Json {
         Map::from_iter([(self.type_name().to_string(), scalar_json(self))]).into()
     }
 
     /// As an error message quotes it.
-    pub(crate) fn quoted(&self) -> String {
+    pub fn quoted(&self) -> String {
         let json = scalar_json(self);
         format!(
             "AttributeValue: {{{}:{}}}",
@@ -206,6 +206,6 @@ impl Value {
     }
 }
 
-pub(crate) fn item_json(item: &Item) -> Json {
+pub fn item_json(item: &Item) -> Json {
     item.iter().map(|(name, value)| (name.clone(), value.json())).collect::<Map<_, _>>().into()
 }

@@ -1,14 +1,17 @@
-//! The bytes of an item in its keyspace. The node reads the top level, to index it (`stormglass_node::tables`).
+//! The bytes of an item in its keyspace. The node reads the top level, to index it (`stormglass_model::tables`).
 //!
 //! A map is a sequence of attributes. So are a list and a set, with empty names.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
 use bytes::Bytes;
-use stormglass_node::tables::{Attribute, ITEM};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use stormglass_model::tables::{Attribute, ITEM};
 
 use super::{DEPTH_MAX, Item, Number, Value};
 use crate::error::{Error, Result};
 
-pub(crate) fn encode(item: &Item) -> Bytes {
+pub fn encode(item: &Item) -> Bytes {
     let mut out = vec![ITEM];
     item.iter().for_each(|(name, value)| write(name, value, &mut out));
     out.into()
@@ -39,7 +42,7 @@ fn write(name: &str, value: &Value, out: &mut Vec<u8>) {
     Attribute { name: name.as_bytes(), kind, payload: value.sort_bytes().unwrap_or(&nested) }.write(out);
 }
 
-pub(crate) fn decode(stored: &[u8]) -> Result<Item> {
+pub fn decode(stored: &[u8]) -> Result<Item> {
     let attributes = stored.strip_prefix(&[ITEM]).and_then(|rest| read(rest, 1));
     attributes.map(Item::from_iter).ok_or_else(|| Error::corrupt("a stored item"))
 }
@@ -75,4 +78,36 @@ fn read_members(payload: &[u8]) -> Option<Vec<Value>> {
     let first = *kinds.first().filter(|kind| b"SNB".contains(kind))?;
     kinds.iter().all(|kind| *kind == first).then_some(())?;
     Some(read(payload, DEPTH_MAX)?.into_iter().map(|(_, value)| value).collect())
+}
+
+/// In a change, a value is its stored form in Base64, so that reading it checks it.
+impl Serialize for Value {
+    fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+        let mut stored = Vec::new();
+        write("", self, &mut stored);
+        serializer.serialize_str(&STANDARD_NO_PAD.encode(stored))
+    }
+}
+
+impl<'de> Deserialize<'de> for Value {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Self, D::Error> {
+        let stored = STANDARD_NO_PAD.decode(<&str>::deserialize(deserializer)?).ok();
+        let value = stored.and_then(|stored| read(&stored, 1)?.pop());
+        value.map(|(_, value)| value).ok_or_else(|| serde::de::Error::custom("malformed value"))
+    }
+}
+
+/// The same for a value that an expression shares.
+pub(crate) mod shared {
+    use std::sync::Arc;
+
+    use super::{Deserialize, Deserializer, Serialize, Serializer, Value};
+
+    pub(crate) fn serialize<S: Serializer>(value: &Arc<Value>, serializer: S) -> Result<S::Ok, S::Error> {
+        Value::serialize(value, serializer)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<Value>, D::Error> {
+        Value::deserialize(deserializer).map(Arc::new)
+    }
 }

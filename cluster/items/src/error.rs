@@ -3,9 +3,9 @@
 //! An error that a node reports keeps the node's reason.
 
 use serde_json::{Map, Value as Json, json};
-use stormglass_node::outcome::{self, ErrorCode};
+use stormglass_protocol::outcome::{self, ErrorCode};
 
-pub(crate) type Result<T> = std::result::Result<T, Error>;
+pub type Result<T> = std::result::Result<T, Error>;
 
 /// The type of an [`Error`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,8 +42,10 @@ pub enum ErrorKind {
 /// Why a request failed.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Error {
-    pub(crate) kind: ErrorKind,
-    pub(crate) message: String,
+    #[doc(hidden)]
+    pub kind: ErrorKind,
+    #[doc(hidden)]
+    pub message: String,
     /// Whether PutItem, UpdateItem and DeleteItem put the message in the envelope of [`Error::constraints`].
     is_of_request: bool,
     /// A further member of the response.
@@ -61,52 +63,63 @@ impl Error {
         self.kind
     }
 
-    pub(crate) fn invalid(message: impl Into<String>) -> Self {
+    #[doc(hidden)]
+    pub fn invalid(message: impl Into<String>) -> Self {
         Self::new(ErrorKind::Validation, message)
     }
 
-    pub(crate) fn parameter(problem: impl AsRef<str>) -> Self {
+    #[doc(hidden)]
+    pub fn parameter(problem: impl AsRef<str>) -> Self {
         Self::invalid(format!("One or more parameter values were invalid: {}", problem.as_ref()))
     }
 
-    pub(crate) fn constraints(violations: &[String]) -> Self {
+    #[doc(hidden)]
+    pub fn constraints(violations: &[String]) -> Self {
         let plural = if violations.len() == 1 { "" } else { "s" };
         Self::invalid(format!("{} validation error{plural} detected: {}", violations.len(), violations.join("; ")))
     }
 
-    pub(crate) fn unsupported(what: &str) -> Self {
+    #[doc(hidden)]
+    pub fn unsupported(what: &str) -> Self {
         Self::invalid(format!("Stormglass does not support {what}"))
     }
 
-    pub(crate) fn not_found(what: Option<String>) -> Self {
+    #[doc(hidden)]
+    pub fn not_found(what: Option<String>) -> Self {
         let what = what.map(|what| format!(": {what} not found")).unwrap_or_default();
         Self::new(ErrorKind::ResourceNotFound, format!("Requested resource not found{what}"))
     }
 
-    pub(crate) fn corrupt(what: &str) -> Self {
+    #[doc(hidden)]
+    pub fn corrupt(what: &str) -> Self {
         Self::new(ErrorKind::InternalServerError, format!("cannot decode {what}"))
     }
 
     /// Marks what is wrong with the request alone, whatever the table holds.
-    pub(crate) fn of_request(self) -> Self {
+    #[doc(hidden)]
+    pub fn of_request(self) -> Self {
         Self { is_of_request: self.kind == ErrorKind::Validation, ..self }
     }
 
     /// As a write of one item reports it.
-    pub(crate) fn of_single_write(self) -> Self {
+    #[doc(hidden)]
+    pub fn of_single_write(self) -> Self {
         if self.is_of_request { Self::constraints(&[self.message]) } else { self }
     }
 
-    pub(crate) fn with(self, name: &'static str, value: Option<Json>) -> Self {
+    #[doc(hidden)]
+    pub fn with(self, name: &'static str, value: Option<Json>) -> Self {
         Self { detail: value.map(|value| Box::new((name, value))), ..self }
     }
 
     /// Whether another attempt may succeed, and this one has changed nothing.
-    pub(crate) fn is_transient(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_transient(&self) -> bool {
         matches!(self.kind, ErrorKind::ProvisionedThroughputExceeded | ErrorKind::ServiceUnavailable)
     }
 
-    pub(crate) fn status(&self) -> u16 {
+    #[doc(hidden)]
+    pub fn status(&self) -> u16 {
         match self.kind {
             ErrorKind::InternalServerError => 500,
             ErrorKind::ServiceUnavailable => 503,
@@ -115,7 +128,8 @@ impl Error {
     }
 
     /// As one of the reasons of a cancelled transaction, or the error of one statement of a batch.
-    pub(crate) fn into_reason(self) -> Json {
+    #[doc(hidden)]
+    pub fn into_reason(self) -> Json {
         let code = match self.kind {
             ErrorKind::Validation => "ValidationError".to_string(),
             ErrorKind::ServiceUnavailable => "ThrottlingError".to_string(),
@@ -126,7 +140,8 @@ impl Error {
         reason
     }
 
-    pub(crate) fn into_json(self) -> Json {
+    #[doc(hidden)]
+    pub fn into_json(self) -> Json {
         use ErrorKind as Kind;
         let namespace = match self.kind {
             Kind::Validation => "com.amazon.coral.validate",

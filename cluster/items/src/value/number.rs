@@ -17,7 +17,7 @@ const POSITIVE: u8 = 0x81;
 
 /// Equal numbers have equal bytes.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Number(Vec<u8>);
+pub struct Number(Vec<u8>);
 
 /// The value is 0.digits × 10^exponent.
 struct Parts {
@@ -28,7 +28,7 @@ struct Parts {
 
 impl Number {
     /// The error is DynamoDB's message.
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, String> {
         let malformed = || format!("The parameter cannot be converted to a numeric value: {text}");
         let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
         let (mantissa, power) = unsigned.split_once(['e', 'E']).unwrap_or((unsigned, "0"));
@@ -87,16 +87,16 @@ impl Number {
         Some(Parts { is_negative, digits, exponent })
     }
 
-    pub(crate) fn from_bytes(bytes: &[u8]) -> Option<Self> {
+    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         Self::of(Self::decode(bytes)?).ok().filter(|number| number.0 == bytes)
     }
 
-    pub(crate) fn bytes(&self) -> &[u8] {
+    pub fn bytes(&self) -> &[u8] {
         &self.0
     }
 
     /// The exact sum, or the difference, if it is a valid number.
-    pub(crate) fn add(&self, other: &Self, subtracts: bool) -> Result<Self, String> {
+    pub fn add(&self, other: &Self, subtracts: bool) -> Result<Self, String> {
         let one = self.parts();
         let other = other.parts();
         let unit = |parts: &Parts| parts.exponent - parts.digits.len() as i64;
@@ -112,7 +112,7 @@ impl Number {
     }
 
     /// What it adds to the size of an item.
-    pub(crate) fn size(&self) -> usize {
+    pub fn size(&self) -> usize {
         let Parts { is_negative, digits, exponent } = self.parts();
         let whole = exponent.clamp(0, digits.len() as i64) as usize;
         1 + usize::from(is_negative) + whole.div_ceil(2) + (digits.len() - whole).div_ceil(2)

@@ -8,6 +8,8 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::condition::PREDICATES;
 use super::parser::{Parsed, Parser};
 use super::path::{Step, check_disjoint};
@@ -17,26 +19,26 @@ use crate::value::{self, DEPTH_MAX, ITEM_BYTES_MAX, Item, Number, Value};
 
 const SECTIONS: [&str; 4] = ["SET", "REMOVE", "ADD", "DELETE"];
 
-#[derive(Debug, Clone)]
-pub(crate) enum Term {
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub enum Term {
     Path(Path),
-    Value(Arc<Value>),
+    Value(#[serde(with = "crate::value::shared")] Arc<Value>),
     IfNotExists(Path, Box<Term>),
     Append(Box<[Term; 2]>),
     /// The flag makes it a difference.
     Sum(Box<[Term; 2]>, bool),
 }
 
-#[derive(Debug, Clone)]
-pub(crate) enum Action {
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub enum Action {
     Set(Term),
     Remove,
-    Add(Arc<Value>),
-    Delete(Arc<Value>),
+    Add(#[serde(with = "crate::value::shared")] Arc<Value>),
+    Delete(#[serde(with = "crate::value::shared")] Arc<Value>),
 }
 
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Update {
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Update {
     pub(super) actions: Vec<(Path, Action)>,
     /// Whether it comes from `AttributeUpdates`.
     pub(super) is_legacy: bool,
@@ -224,35 +226,38 @@ impl Update {
         Ok(update)
     }
 
-    pub(crate) fn of_actions(actions: Vec<(Path, Action)>) -> Result<Self> {
+    pub fn of_actions(actions: Vec<(Path, Action)>) -> Result<Self> {
         let update = Self { actions, is_legacy: false };
-        check_disjoint(&update.paths().collect::<Vec<_>>()).map_err(Error::invalid)?;
-        Ok(update)
+        update.check_disjoint().map(|()| update)
+    }
+
+    pub(crate) fn check_disjoint(&self) -> Result<()> {
+        check_disjoint(&self.paths().collect::<Vec<_>>()).map_err(Error::invalid)
     }
 
     /// Whether it has actions, and all of them take something away. It then creates no item.
-    pub(crate) fn only_removes(&self) -> bool {
+    pub fn only_removes(&self) -> bool {
         !self.actions.is_empty()
             && self.actions.iter().all(|(_, action)| matches!(action, Action::Remove | Action::Delete(_)))
     }
 
     /// The paths that it changes.
-    pub(crate) fn paths(&self) -> impl Iterator<Item = &Path> {
+    pub fn paths(&self) -> impl Iterator<Item = &Path> {
         self.actions.iter().map(|(path, _)| path)
     }
 
-    pub(crate) fn projection(&self) -> Projection {
+    pub fn projection(&self) -> Projection {
         Projection::of_paths(self.paths().cloned().collect())
     }
 
     /// Without the paths that it removes: another element of a list may have moved there.
-    pub(crate) fn written(&self) -> Projection {
+    pub fn written(&self) -> Projection {
         let written = self.actions.iter().filter(|(_, action)| !matches!(action, Action::Remove));
         Projection::of_paths(written.map(|(path, _)| path.clone()).collect())
     }
 
     /// UpdateItem also limits the size of the request, in which each action and operator counts for some bytes.
-    pub(crate) fn check_size(&self) -> Result<()> {
+    pub fn check_size(&self) -> Result<()> {
         let action = |(path, action): &(Path, Action)| match action {
             Action::Set(term) => 19 + charge(path, 4) + term.charge(),
             Action::Add(value) => 19 + charge(path, 4) + value.size(),
@@ -262,7 +267,7 @@ impl Update {
         if bytes > ITEM_BYTES_MAX && !self.is_legacy { Err(too_large()) } else { Ok(()) }
     }
 
-    pub(crate) fn apply(&self, before: &Item) -> Result<Item> {
+    pub fn apply(&self, before: &Item) -> Result<Item> {
         if self.actions.iter().any(|(path, action)| !action.fits(path.find(before))) {
             return Err(if self.is_legacy {
                 Error::invalid("Type mismatch for attribute to update")

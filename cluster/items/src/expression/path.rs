@@ -3,18 +3,20 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 use crate::value::{Item, Value};
 
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Step {
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Step {
     Name(String),
     Index(usize),
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Path {
-    pub(crate) attribute: String,
-    pub(crate) steps: Vec<Step>,
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Path {
+    pub attribute: String,
+    pub steps: Vec<Step>,
 }
 
 impl Step {
@@ -36,11 +38,11 @@ impl Step {
 }
 
 impl Path {
-    pub(crate) fn of(attribute: &str) -> Self {
+    pub fn of(attribute: &str) -> Self {
         Self { attribute: attribute.to_string(), steps: Vec::new() }
     }
 
-    pub(crate) fn find<'i>(&self, item: &'i Item) -> Option<&'i Value> {
+    pub fn find<'i>(&self, item: &'i Item) -> Option<&'i Value> {
         self.steps.iter().try_fold(item.get(&self.attribute)?, |value, step| step.of(value))
     }
 

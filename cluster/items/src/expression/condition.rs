@@ -9,6 +9,8 @@ use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::Path;
 use super::parser::{Parsed, Parser};
 use crate::value::{Item, Value};
@@ -17,17 +19,17 @@ use crate::value::{Item, Value};
 pub(super) const PREDICATES: [&str; 5] =
     ["attribute_exists", "attribute_not_exists", "attribute_type", "begins_with", "contains"];
 const IN_OPERANDS_MAX: usize = 100;
-pub(crate) const TYPE_NAMES: [&str; 10] = ["B", "NULL", "SS", "BOOL", "L", "BS", "N", "NS", "S", "M"];
+pub const TYPE_NAMES: [&str; 10] = ["B", "NULL", "SS", "BOOL", "L", "BS", "N", "NS", "S", "M"];
 
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Operand {
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub enum Operand {
     Path(Path),
-    Value(Arc<Value>),
+    Value(#[serde(with = "crate::value::shared")] Arc<Value>),
     Size(Box<Operand>),
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Comparator {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Comparator {
     Equal,
     NotEqual,
     Less,
@@ -36,8 +38,8 @@ pub(crate) enum Comparator {
     AtLeast,
 }
 
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Condition {
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub enum Condition {
     Compare(Operand, Comparator, Operand),
     Between(Operand, Operand, Operand),
     In(Operand, Vec<Operand>),
@@ -51,7 +53,7 @@ pub(crate) enum Condition {
 }
 
 impl Comparator {
-    pub(crate) const SYMBOLS: [(&str, Self); 6] = [
+    pub const SYMBOLS: [(&str, Self); 6] = [
         ("=", Self::Equal),
         ("<>", Self::NotEqual),
         ("<", Self::Less),
@@ -60,7 +62,7 @@ impl Comparator {
         (">=", Self::AtLeast),
     ];
 
-    pub(crate) fn holds(self, one: Option<&Value>, other: Option<&Value>) -> bool {
+    pub fn holds(self, one: Option<&Value>, other: Option<&Value>) -> bool {
         let order = || one?.compare(other?);
         match self {
             Self::Equal => one.is_some() && one == other,
@@ -98,7 +100,7 @@ impl Operand {
         }
     }
 
-    pub(crate) fn constant(&self) -> Option<&Arc<Value>> {
+    pub fn constant(&self) -> Option<&Arc<Value>> {
         if let Self::Value(value) = self { Some(value) } else { None }
     }
 
@@ -256,7 +258,7 @@ impl Condition {
         Ok(Self::Compare(left, comparator, right))
     }
 
-    pub(crate) fn holds(&self, item: &Item) -> bool {
+    pub fn holds(&self, item: &Item) -> bool {
         let compare = |one: &Operand, comparator: Comparator, other: &Operand| {
             comparator.holds(one.evaluate(item).as_deref(), other.evaluate(item).as_deref())
         };
@@ -284,7 +286,7 @@ impl Condition {
     }
 
     /// Every path that it reads.
-    pub(crate) fn paths(&self) -> Vec<&Path> {
+    pub fn paths(&self) -> Vec<&Path> {
         let (path, operands): (Option<&Path>, Vec<&Operand>) = match self {
             Self::Compare(one, _, other) | Self::BeginsWith(one, other) | Self::Contains(one, other) => {
                 (None, vec![one, other])

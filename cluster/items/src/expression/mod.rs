@@ -8,16 +8,16 @@
 
 mod condition;
 mod key_condition;
-pub(crate) mod legacy;
+pub mod legacy;
 mod parser;
 mod path;
 mod projection;
 mod scope;
 mod update;
 
-pub(crate) use self::condition::{Comparator, Condition, Operand, TYPE_NAMES};
-pub(crate) use self::key_condition::{KeyCondition, KeyTest};
-pub(crate) use self::path::{Path, Step};
-pub(crate) use self::projection::Projection;
-pub(crate) use self::scope::Scope;
-pub(crate) use self::update::{Action, Term, Update};
+pub use self::condition::{Comparator, Condition, Operand, TYPE_NAMES};
+pub use self::key_condition::{KeyCondition, KeyTest};
+pub use self::path::{Path, Step};
+pub use self::projection::Projection;
+pub use self::scope::Scope;
+pub use self::update::{Action, Term, Update};

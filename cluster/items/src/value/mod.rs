@@ -9,24 +9,25 @@ mod stored;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use self::json::{Dialect, NESTING_MESSAGE, Problem, item_json, read_item, read_key, read_value};
-pub(crate) use self::number::Number;
-pub(crate) use self::stored::{decode, encode};
+pub use self::json::{Dialect, NESTING_MESSAGE, Problem, item_json, read_item, read_key, read_value};
+pub use self::number::Number;
+pub(crate) use self::stored::shared;
+pub use self::stored::{decode, encode};
 
 use crate::error::Error;
 
-pub(crate) const ITEM_BYTES_MAX: usize = 400 << 10;
+pub const ITEM_BYTES_MAX: usize = 400 << 10;
 
 const NAME_BYTES_MAX: usize = 65_535;
 
 /// The most levels of values, counting the attribute itself.
-pub(crate) const DEPTH_MAX: usize = 32;
+pub const DEPTH_MAX: usize = 32;
 
-pub(crate) type Item = BTreeMap<String, Value>;
+pub type Item = BTreeMap<String, Value>;
 
 /// A set is never empty.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Value {
+pub enum Value {
     String(String),
     Number(Number),
     Binary(Vec<u8>),
@@ -39,7 +40,7 @@ pub(crate) enum Value {
 }
 
 impl Value {
-    pub(crate) fn type_name(&self) -> &'static str {
+    pub fn type_name(&self) -> &'static str {
         match self {
             Self::String(_) => "S",
             Self::Number(_) => "N",
@@ -57,7 +58,7 @@ impl Value {
     }
 
     /// The bytes by which it sorts; `None` unless a key can have its type.
-    pub(crate) fn sort_bytes(&self) -> Option<&[u8]> {
+    pub fn sort_bytes(&self) -> Option<&[u8]> {
         match self {
             Self::String(text) => Some(text.as_bytes()),
             Self::Number(number) => Some(number.bytes()),
@@ -67,12 +68,12 @@ impl Value {
     }
 
     /// `None` unless both are strings, numbers or binaries.
-    pub(crate) fn compare(&self, other: &Self) -> Option<Ordering> {
+    pub fn compare(&self, other: &Self) -> Option<Ordering> {
         (self.type_name() == other.type_name()).then_some(self.sort_bytes()?.cmp(other.sort_bytes()?))
     }
 
     /// As DynamoDB counts it for limits and capacity.
-    pub(crate) fn size(&self) -> usize {
+    pub fn size(&self) -> usize {
         match self {
             Self::String(text) => text.len(),
             Self::Number(number) => number.size(),
@@ -84,7 +85,7 @@ impl Value {
         }
     }
 
-    pub(crate) fn depth(&self) -> usize {
+    pub fn depth(&self) -> usize {
         1 + match self {
             Self::List(elements) => elements.iter().map(Self::depth).max().unwrap_or(0),
             Self::Map(members) => members.values().map(Self::depth).max().unwrap_or(0),
@@ -93,11 +94,11 @@ impl Value {
     }
 }
 
-pub(crate) fn size(item: &Item) -> usize {
+pub fn size(item: &Item) -> usize {
     item.iter().map(|(name, value)| name.len() + value.size()).sum()
 }
 
-pub(crate) fn check_name_length(name: &str) -> Result<(), Error> {
+pub fn check_name_length(name: &str) -> Result<(), Error> {
     if name.len() > NAME_BYTES_MAX {
         return Err(Error::parameter("Attribute name is too large, must be less than 65536 bytes"));
     }

@@ -17,7 +17,7 @@ const EXPRESSION_BYTES_MAX: usize = 4096;
 const PLACEHOLDER_BYTES_MAX: usize = 255;
 
 /// Each placeholder has its meaning, and whether it was used.
-pub(crate) struct Scope<'a> {
+pub struct Scope<'a> {
     request: Members<'a>,
     dialect: Dialect,
     pub(super) names: BTreeMap<&'a str, (&'a str, bool)>,
@@ -31,7 +31,7 @@ fn invalid(message: String) -> Error {
 
 impl<'a> Scope<'a> {
     /// `legacy` and `expressions` are the members that the operation has.
-    pub(crate) fn new(request: Members<'a>, legacy: &[&str], expressions: &[&str], dialect: Dialect) -> Result<Self> {
+    pub fn new(request: Members<'a>, legacy: &[&str], expressions: &[&str], dialect: Dialect) -> Result<Self> {
         let present =
             |names: &[&str]| names.iter().copied().filter(|member| request.has(member)).collect::<Vec<_>>().join(", ");
         let legacy = present(legacy);
@@ -88,16 +88,16 @@ impl<'a> Scope<'a> {
         parsed.map(Some).map_err(|problem| invalid(format!("Invalid {member}: {problem}")))
     }
 
-    pub(crate) fn condition(&mut self, member: &str) -> Result<Option<Condition>> {
+    pub fn condition(&mut self, member: &str) -> Result<Option<Condition>> {
         self.parse(member, Condition::parse)
     }
 
-    pub(crate) fn update(&mut self) -> Result<Option<Update>> {
+    pub fn update(&mut self) -> Result<Option<Update>> {
         self.parse("UpdateExpression", Update::parse)
     }
 
     /// From the expression, or from `AttributesToGet`.
-    pub(crate) fn projection(&mut self) -> Result<Option<Projection>> {
+    pub fn projection(&mut self) -> Result<Option<Projection>> {
         match self.request.texts("AttributesToGet")? {
             Some(names) => Projection::of_names(&names).map(Some),
             None => self.parse("ProjectionExpression", Projection::parse),
@@ -105,7 +105,7 @@ impl<'a> Scope<'a> {
     }
 
     /// Fails if a placeholder was not used.
-    pub(crate) fn finish(self) -> Result<()> {
+    pub fn finish(self) -> Result<()> {
         let names: Vec<_> = self.names.iter().filter(|(_, (_, is_used))| !is_used).map(|(name, _)| *name).collect();
         let values: Vec<_> = self.values.iter().filter(|(_, (_, is_used))| !is_used).map(|(name, _)| *name).collect();
         match [(NAMES, names), (VALUES, values)].into_iter().find(|(_, unused)| !unused.is_empty()) {

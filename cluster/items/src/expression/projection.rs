@@ -11,7 +11,7 @@ use crate::value::{Item, Value, check_name_length};
 
 /// Sorted paths, of which none lies within another.
 #[derive(Debug, Clone)]
-pub(crate) struct Projection(Vec<Path>);
+pub struct Projection(Vec<Path>);
 
 impl Projection {
     pub(super) fn parse(parser: &mut Parser<'_, '_>) -> Parsed<Self> {
@@ -25,7 +25,7 @@ impl Projection {
         Self(paths)
     }
 
-    pub(crate) fn of_names(names: &[&str]) -> Result<Self> {
+    pub fn of_names(names: &[&str]) -> Result<Self> {
         names.iter().try_for_each(|name| check_name_length(name))?;
         let mut seen = BTreeSet::new();
         match names.iter().find(|name| name.is_empty() || !seen.insert(**name)) {
@@ -35,11 +35,11 @@ impl Projection {
         }
     }
 
-    pub(crate) fn paths(&self) -> &[Path] {
+    pub fn paths(&self) -> &[Path] {
         &self.0
     }
 
-    pub(crate) fn apply(&self, item: &Item) -> Item {
+    pub fn apply(&self, item: &Item) -> Item {
         let attribute = |paths: &[Path]| {
             let name = &paths[0].attribute;
             Some((name.clone(), select(item.get(name)?, paths, 0)?))

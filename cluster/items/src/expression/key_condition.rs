@@ -9,7 +9,7 @@ use crate::error::{Error, Result};
 use crate::value::Value;
 
 #[derive(Debug, Clone)]
-pub(crate) enum KeyTest {
+pub enum KeyTest {
     Compare(Comparator, Arc<Value>),
     Between(Arc<Value>, Arc<Value>),
     BeginsWith(Arc<Value>),
@@ -17,20 +17,20 @@ pub(crate) enum KeyTest {
 
 /// The test of each attribute.
 #[derive(Debug, Clone)]
-pub(crate) struct KeyCondition(pub(crate) Vec<(String, KeyTest)>);
+pub struct KeyCondition(pub Vec<(String, KeyTest)>);
 
 impl KeyTest {
-    pub(crate) fn equal_to(&self) -> Option<&Value> {
+    pub fn equal_to(&self) -> Option<&Value> {
         if let Self::Compare(Comparator::Equal, value) = self { Some(value) } else { None }
     }
 
     /// The first constant. Another has the same type.
-    pub(crate) fn constant(&self) -> &Value {
+    pub fn constant(&self) -> &Value {
         let (Self::Compare(_, value) | Self::Between(value, _) | Self::BeginsWith(value)) = self;
         value
     }
 
-    pub(crate) fn holds(&self, value: &Value) -> bool {
+    pub fn holds(&self, value: &Value) -> bool {
         let compare = |comparator: Comparator, other: &Value| comparator.holds(Some(value), Some(other));
         match self {
             Self::Compare(comparator, other) => compare(*comparator, other),
@@ -41,13 +41,13 @@ impl KeyTest {
 }
 
 impl KeyCondition {
-    pub(crate) fn of_expression(condition: Condition) -> Result<Self> {
+    pub fn of_expression(condition: Condition) -> Result<Self> {
         let mut all = Self(Vec::new());
         all.add(condition, |operator| format!("Invalid operator used in KeyConditionExpression: {operator}"))?;
         Ok(all)
     }
 
-    pub(crate) fn of_legacy(tests: Vec<Condition>) -> Result<Self> {
+    pub fn of_legacy(tests: Vec<Condition>) -> Result<Self> {
         let mut all = Self(Vec::new());
         all.add(Condition::All(tests), |_| {
             "Attempted conditional constraint is not an indexable operation".to_string()
@@ -55,7 +55,7 @@ impl KeyCondition {
         Ok(all)
     }
 
-    pub(crate) fn of(&self, attribute: &str) -> Option<&KeyTest> {
+    pub fn of(&self, attribute: &str) -> Option<&KeyTest> {
         self.0.iter().find(|(name, _)| name == attribute).map(|(_, test)| test)
     }
 

@@ -88,19 +88,14 @@ fn joiner(request: Members<'_>, member: &str) -> Result<fn(Vec<Condition>) -> Co
 }
 
 /// Reports the entries without a `ComparisonOperator`. `path` is the member's name in the API model.
-pub(crate) fn require_operators(
-    request: Members<'_>,
-    member: &str,
-    path: &str,
-    constraints: &mut Constraints,
-) -> Result<()> {
+pub fn require_operators(request: Members<'_>, member: &str, path: &str, constraints: &mut Constraints) -> Result<()> {
     for (name, entry) in entries(request, member)? {
         constraints.required(&format!("{path}.{name}.member.comparisonOperator"), entry.get("ComparisonOperator"));
     }
     Ok(())
 }
 
-pub(crate) fn tests(request: Members<'_>, member: &str) -> Result<Vec<Condition>> {
+pub fn tests(request: Members<'_>, member: &str) -> Result<Vec<Condition>> {
     // A malformed value is reported before any test's mistake.
     let mut read = Vec::new();
     for (name, entry) in entries(request, member)? {
@@ -110,12 +105,12 @@ pub(crate) fn tests(request: Members<'_>, member: &str) -> Result<Vec<Condition>
 }
 
 /// `QueryFilter` or `ScanFilter`.
-pub(crate) fn filter(request: Members<'_>, member: &str) -> Result<Option<Condition>> {
+pub fn filter(request: Members<'_>, member: &str) -> Result<Option<Condition>> {
     let join = joiner(request, member)?;
     Ok(Some(tests(request, member)?).filter(|tests| !tests.is_empty()).map(join))
 }
 
-pub(crate) fn expected(request: Members<'_>) -> Result<Option<Condition>> {
+pub fn expected(request: Members<'_>) -> Result<Option<Condition>> {
     let join = joiner(request, "Expected")?;
     let tests = entries(request, "Expected")?.into_iter().map(|(name, entry)| expectation(name, entry));
     let tests = tests.collect::<Result<Vec<_>>>()?;
@@ -160,7 +155,7 @@ fn expectation(name: &str, entry: Members<'_>) -> Result<Condition> {
     Err(Error::parameter(format!("{problem} for Attribute: {name}")).of_request())
 }
 
-pub(crate) fn attribute_updates(request: Members<'_>) -> Result<Update> {
+pub fn attribute_updates(request: Members<'_>) -> Result<Update> {
     let entry = |(name, entry): (&str, Members<'_>)| {
         if name.is_empty() {
             return Err(Error::invalid("Empty attribute name").of_request());
