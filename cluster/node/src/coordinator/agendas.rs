@@ -32,7 +32,8 @@ impl Coordinator {
         deadline: Instant,
         newer_epoch: &mut Option<u64>,
     ) -> Result<AgendaPage, Error> {
-        let index = Some(Box::new(IndexRange { id: AGENDA, bounds: Default::default(), in_value_order: false }));
+        let index =
+            Some(Box::new(IndexRange { id: AGENDA, bounds: Default::default(), in_value_order: false, keys: None }));
         let request = ScanRequest {
             from,
             until: Bytes::new(),
@@ -40,6 +41,7 @@ impl Coordinator {
             is_linearizable: true,
             index,
             order: Order::Ascending,
+            skipped_from: None,
         };
         let is_wanted = |partition| only.is_none_or(|only| only == partition);
         let partitions: Vec<_> = self.placement.all().filter(|partition| is_wanted(*partition)).collect();

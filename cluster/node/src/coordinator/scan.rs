@@ -21,12 +21,13 @@ use bytes::Bytes;
 use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use super::allowance::Allowance;
+use super::dead_rows::DeadRun;
 use super::quorum::wanted;
 use super::read::ReadOperation;
 use super::scan_quorum::Through;
 use super::{Coordinator, Level, Tried, majority};
 use crate::limits::MAX_SCAN_ROWS;
-use crate::message::{IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
+use crate::message::{IndexRange, KeyRange, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::order::Order;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::register::Current;
@@ -39,9 +40,6 @@ use crate::world::NodeId;
 /// Keys that are read again concurrently. Every row of a moving partition is read again.
 const CONCURRENT_READS: Limit<usize> = Limit::new("rows of a scan read again concurrently", 128, 1);
 
-/// After a page without a live row, the coordinator reads one that is this many times larger.
-const PAGE_GROWTH: usize = 4;
-
 /// The order and filter of a scan through a secondary index.
 pub(crate) trait ScanOrder: std::fmt::Debug + Send + Sync {
     /// The user key of the row at a position.
@@ -52,6 +50,8 @@ pub(crate) trait ScanOrder: std::fmt::Debug + Send + Sync {
 
     /// The index and the range of entries that replicas read.
     fn range(&self) -> IndexRange;
+    /// The keys to which it is restricted.
+    fn keys(&self) -> Option<&KeyRange>;
 }
 
 /// Reads the keys of a linearizable keyspace on which the replicas disagree. Their proposer must do that, or it would be preempted.
@@ -75,6 +75,8 @@ pub(crate) struct Listing {
     pub(crate) order: Order,
     /// Whether a linearizable key that is read again is also proposed again, after its intent has been decided.
     pub(crate) rewrites: bool,
+    /// See [`ScanRequest::skipped_from`].
+    pub(crate) skipped_from: Option<Bytes>,
 }
 
 /// A value with its version.
@@ -98,6 +100,7 @@ pub(crate) struct Listed {
 pub(super) struct NodePage {
     pub(super) rows: BTreeMap<Bytes, ReadRow>,
     pub(super) complete_until: Option<Bytes>,
+    pub(super) skipped_digest: Option<u64>,
     /// Rows that do not count as the node's vote.
     undecided: BTreeSet<Bytes>,
 }
@@ -121,7 +124,14 @@ impl Listing {
 
     /// The partitions that it reads.
     pub(super) fn partitions(&self, placement: &Placement) -> impl Iterator<Item = PartitionId> + Clone + use<> {
-        if self.by.is_some() { placement.of_range(&[], &[]) } else { placement.of_range(&self.from, &self.until) }
+        match (&self.by, &self.skipped_from, self.order) {
+            (Some(by), ..) => {
+                by.keys().map_or(placement.of_range(&[], &[]), |keys| placement.of_range(&keys.from, &keys.until))
+            }
+            (None, Some(start), Order::Ascending) => placement.of_range(start, &self.until),
+            (None, Some(start), Order::Descending) => placement.of_range(&self.from, start),
+            (None, None, _) => placement.of_range(&self.from, &self.until),
+        }
     }
 
     pub(super) fn ask(&self) -> ReplicaRequest {
@@ -132,13 +142,14 @@ impl Listing {
             is_linearizable: self.is_agreed,
             index: self.by.as_ref().map(|by| Box::new(by.range())),
             order: self.order,
+            skipped_from: self.skipped_from.clone(),
         })
     }
 }
 
 /// What is known of one key after merging.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Merged {
+pub(super) enum Merged {
     /// Enough replicas hold this version.
     Agreed(Bytes, Option<Versioned>),
     /// Too few replicas hold the newest version, or it is not settled. The key must be re-read.
@@ -154,49 +165,15 @@ impl Coordinator {
         registers: &dyn Registers,
     ) -> Tried<Listed> {
         let mut newer_epoch = None;
-        let halfway = self.world.clock().now() + timeout / 2;
-        let result =
-            match self.scan_in_epoch((listing, registers), listing.limit, (level, timeout), &mut newer_epoch).await {
-                Ok(page) if page.rows.is_empty() => {
-                    Ok(Box::pin(self.skip_dead_rows((listing, registers), page, level, halfway)).await)
-                }
-                result => result,
-            };
+        let result = self.scan_past_dead_rows((listing, registers), (level, timeout), &mut newer_epoch).await;
         Tried { completed: Reported::new(result, None), newer_epoch }
     }
 
-    /// Continues an empty page until it has a row. Tombstones and expired rows count towards a replica's limit, so a client with a small
-    /// limit would otherwise need a request for every few of them. After a failure or the deadline, the page ends where it has got to.
-    async fn skip_dead_rows(
+    /// Examines up to `listing.limit` keys, and returns up to `limit` rows. It checks and extends `dead`.
+    pub(super) async fn scan_in_epoch(
         &self,
         (listing, registers): (&Listing, &dyn Registers),
-        mut page: Listed,
-        level: Level,
-        deadline: Instant,
-    ) -> Listed {
-        let mut wider = listing.clone();
-        while let Some(next) = page.next.clone().filter(|_| page.rows.is_empty()) {
-            let timeout = deadline.saturating_since(self.world.clock().now());
-            if timeout.is_zero() {
-                break;
-            }
-            probe("scan: a page of dead rows is skipped");
-            (wider.from, wider.until) = listing.order.beyond((wider.from, wider.until), next);
-            wider.limit = (wider.limit * PAGE_GROWTH).min(MAX_SCAN_ROWS);
-            let Ok(more) = self.scan_in_epoch((&wider, registers), listing.limit, (level, timeout), &mut None).await
-            else {
-                break;
-            };
-            page = Listed { sent: page.sent + more.sent, read_again: page.read_again + more.read_again, ..more };
-        }
-        page
-    }
-
-    /// Examines up to `listing.limit` keys, and returns up to `limit` rows.
-    async fn scan_in_epoch(
-        &self,
-        (listing, registers): (&Listing, &dyn Registers),
-        limit: usize,
+        (limit, dead): (usize, &mut DeadRun),
         (level, timeout): (Level, Duration),
         newer_epoch: &mut Option<u64>,
     ) -> Result<Listed, Error> {
@@ -218,7 +195,11 @@ impl Coordinator {
         let replicas = (listing.partitions(&self.placement).count() * replication).min(self.placement.members().len());
         let mut allowance = self.reserve(listing.ask(), replicas, started + timeout).await?;
         let pages = self.gather(listing.partitions(&self.placement), through, &mut allowance, newer_epoch).await?;
+        if listing.skipped_from.is_some() {
+            dead.check(&self.placement, &pages)?;
+        }
         let (merged, mut next) = merge(through, &pages, listing);
+        self.extend_dead_run(dead, &merged, &pages);
         let sent = pages.values().map(|page| page.rows.len()).sum();
         let mut rows = BTreeMap::new();
         let mut differing = BTreeSet::new();
@@ -413,7 +394,7 @@ fn decode_page(reply: ReplicaReply) -> Result<NodePage, Error> {
         );
     }
     let complete_until = (!reply.complete_until.is_empty()).then_some(reply.complete_until);
-    Ok(NodePage { rows, complete_until, undecided })
+    Ok(NodePage { rows, complete_until, skipped_digest: reply.skipped_digest, undecided })
 }
 
 fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Listing) -> (Vec<Merged>, Option<Bytes>) {
@@ -484,7 +465,7 @@ mod tests {
             (Bytes::from(key.to_string()), ReadRow::decode(row.encode()).unwrap())
         });
         let complete_until = complete_until.map(|key| Bytes::from(key.to_string()));
-        NodePage { rows: rows.collect(), complete_until, undecided: BTreeSet::new() }
+        NodePage { rows: rows.collect(), complete_until, skipped_digest: None, undecided: BTreeSet::new() }
     }
 
     fn up_to(limit: usize) -> Listing {

@@ -14,10 +14,12 @@ use engine::{Direction, Iter, ScanLimits, ScanPage, Snapshot};
 use stormglass_world::AnyWorld;
 
 use super::keys::PREFIX_BYTES;
+use super::scan_gaps::Gap;
 use super::{Refusal, Replica, keys_of};
-use crate::message::ScanRequest;
+use crate::message::{KeyRange, ScanRequest};
 use crate::order::Order;
 use crate::replica_set::Request;
+use crate::ring::PartitionId;
 
 /// Bytes after which a page ends early, so that it fits a frame.
 pub(crate) const PAGE_BYTES: usize = 4 * 1024 * 1024;
@@ -57,27 +59,16 @@ impl Replica {
 
     /// One page of a range of keys.
     pub(crate) async fn scan(&self, request: &ScanRequest, reply_bytes_max: usize) -> Result<ReplicaPage, Refusal> {
-        let ScanRequest { from, until, order, .. } = request;
         let limit = request.limit as usize;
         self.check_page(limit)?;
         // Enough to show that the page exceeds what may be returned.
         let read_bytes = self.page_bytes().min(reply_bytes_max.saturating_mul(2));
-        let mut page = Merged::new(limit, read_bytes, *order);
+        let page = Merged::new(limit, read_bytes, request.order);
         let snapshot = self.db.snapshot();
-        let is_held = |partition: &_| self.placement.replicas(*partition).contains(&self.node);
-        let held = self.placement.of_range(from, until).filter(is_held);
-        let direction = if *order == Order::Ascending { Direction::Forward } else { Direction::Backward };
-        let mut cursors = Cursors::default();
-        for partition in held {
-            let (from, until) = order.up_to((from.clone(), until.clone()), page.complete_until());
-            let keys = keys_of(self.placement.keyspace(), partition, &from, &until);
-            let rows = self.db.iterate(keys, direction, &snapshot).map_err(|error| Refusal::of_read(&error))?;
-            cursors.advance(Box::new(rows), &mut page).await?;
-        }
-        while let Some(rows) = cursors.take_nearest(*order) {
-            cursors.advance(rows, &mut page).await?;
-        }
-        let mut page = page.into_page();
+        let range = KeyRange { from: request.from.clone(), until: request.until.clone() };
+        let gaps = self.flow.row_sizes.are_large(self.placement.keyspace()).then(BTreeMap::new);
+        let merge = PartitionMerge { replica: self, snapshot: &snapshot, range, page, cursors: BTreeMap::new(), gaps };
+        let mut page = merge.run().await?;
         if request.is_linearizable {
             for (place, (key, row)) in page.rows.iter().enumerate() {
                 if !self.is_vote_at(key, &self.decode(row.clone())?, &snapshot).await? {
@@ -115,30 +106,93 @@ impl Replica {
     }
 }
 
-/// The partitions that may have further rows for a page, by the last row that each has given.
-#[derive(Default)]
-struct Cursors(BTreeMap<Bytes, Box<Iter<AnyWorld>>>);
+type Rows = Box<Iter<AnyWorld>>;
 
-impl Cursors {
-    /// Adds a partition's next row to the page, and closes the partitions that are then beyond its end.
-    async fn advance(&mut self, mut rows: Box<Iter<AnyWorld>>, page: &mut Merged) -> Result<(), Refusal> {
-        let Some((key, entry)) = rows.next().await.map_err(|error| Refusal::of_read(&error))? else { return Ok(()) };
-        let key = key.slice(PREFIX_BYTES..);
-        page.add(key.clone(), entry.value);
-        self.0.insert(key, rows);
-        while let Some(end) = page.complete_until()
-            && let Some(furthest) =
-                if page.order == Order::Ascending { self.0.last_entry() } else { self.0.first_entry() }
-            && !page.order.reaches(end, furthest.key())
+/// Fills a page from the partitions of a range.
+struct PartitionMerge<'a> {
+    replica: &'a Replica,
+    snapshot: &'a Snapshot,
+    range: KeyRange,
+    page: Merged,
+    /// The partitions that may have further rows for the page, by the last row that each has given. One without an iterator has given
+    /// none, and this is its first.
+    cursors: BTreeMap<Bytes, (PartitionId, Option<Rows>)>,
+    /// What lies before the last row that was read in each partition. Only kept if rows are large.
+    gaps: Option<BTreeMap<PartitionId, Gap>>,
+}
+
+impl PartitionMerge<'_> {
+    async fn run(mut self) -> Result<ReplicaPage, Refusal> {
+        let replica = self.replica;
+        let order = self.page.order;
+        let partitions = replica.placement.of_range(&self.range.from, &self.range.until);
+        for partition in partitions.filter(|partition| replica.holds(*partition)) {
+            let mut known = None;
+            if self.gaps.is_some() {
+                known = replica.known_gap(partition, (&self.range, order), self.snapshot).await?;
+            }
+            match known.map(|gap| gap.next) {
+                Some(Some(first)) => self.keep(first, partition, None),
+                Some(None) => {}
+                None => self.advance(partition, None, self.open(partition, None)?).await?,
+            }
+        }
+        while let Some((key, (partition, rows))) =
+            if order == Order::Ascending { self.cursors.pop_first() } else { self.cursors.pop_last() }
         {
-            furthest.remove();
+            match rows {
+                Some(rows) => self.advance(partition, Some(key), rows).await?,
+                None => self.advance(partition, None, self.open(partition, Some(&key))?).await?,
+            }
+        }
+        self.gaps.into_iter().for_each(|gaps| replica.remember_gaps(gaps, order));
+        Ok(self.page.into_page())
+    }
+
+    /// Adds a partition's next row to the page. `last_key` is that of the row that `rows` gave before.
+    async fn advance(
+        &mut self,
+        partition: PartitionId,
+        last_key: Option<Bytes>,
+        mut rows: Rows,
+    ) -> Result<(), Refusal> {
+        let order = self.page.order;
+        let next = rows.next().await.map_err(|error| Refusal::of_read(&error))?;
+        let next = next.map(|(key, entry)| (key.slice(PREFIX_BYTES..), entry.value));
+        if let Some(gaps) = &mut self.gaps {
+            let keys = (last_key.as_ref(), next.as_ref().map(|(key, _)| key));
+            gaps.insert(partition, Gap::between(keys, (&self.range, order), self.snapshot.sequence()));
+        }
+        if let Some((key, row)) = next {
+            self.page.add(key.clone(), row);
+            self.keep(key, partition, Some(rows));
         }
         Ok(())
     }
 
-    fn take_nearest(&mut self, order: Order) -> Option<Box<Iter<AnyWorld>>> {
-        let nearest = if order == Order::Ascending { self.0.pop_first() } else { self.0.pop_last() };
-        nearest.map(|(_, rows)| rows)
+    /// A seek to the `first` row, if that is known, need not read the block of the row before.
+    fn open(&self, partition: PartitionId, first: Option<&Bytes>) -> Result<Rows, Refusal> {
+        let order = self.page.order;
+        // The first row beyond the page is read in any case, and a gap must know its key.
+        let end = self.page.complete_until().filter(|_| self.gaps.is_none());
+        let start = first.map(|first| order.boundary_before(first)).unwrap_or_default();
+        let (from, until) = order.up_to(order.beyond((self.range.from.clone(), self.range.until.clone()), start), end);
+        let keys = keys_of(self.replica.placement.keyspace(), partition, &from, &until);
+        let direction = if order == Order::Ascending { Direction::Forward } else { Direction::Backward };
+        self.replica.db.iterate(keys, direction, self.snapshot).map(Box::new).map_err(|error| Refusal::of_read(&error))
+    }
+
+    /// Adds a cursor, and closes those that are beyond the end of the page.
+    fn keep(&mut self, key: Bytes, partition: PartitionId, rows: Option<Rows>) {
+        let order = self.page.order;
+        self.cursors.insert(key, (partition, rows));
+        while let Some(end) = self.page.complete_until()
+            && let Some(furthest) =
+                if order == Order::Ascending { self.cursors.last_entry() } else { self.cursors.first_entry() }
+            && !order.reaches(end, furthest.key())
+        {
+            furthest.remove();
+        }
     }
 }
 
