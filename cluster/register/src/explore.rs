@@ -33,6 +33,19 @@ enum Rule {
     PromiseIsGivenOnce,
     /// A promise is not used in a later epoch.
     PromiseEndsWithItsEpoch,
+    /// A replica that has lost its promises serves again only after an epoch that concerns every keyspace.
+    LostPromisesNeedAFence,
+}
+
+/// What the second epoch is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Second {
+    /// It concerns every keyspace.
+    ClusterWide,
+    /// The same, and a replica may lose its promises before it.
+    Healing,
+    /// It concerns another keyspace. Replicas refuse requests of the first epoch, but ballots keep its number.
+    Scoped,
 }
 
 /// A proposer. It makes one write for each stamp, and its own replica is that of its node.
@@ -58,6 +71,8 @@ const fn per_key(node: u16, stamps: &'static [u64]) -> Role {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 struct Row {
     ballot: Ballot,
+    /// The epoch of the proposer's placement.
+    sent_in: u64,
     /// One bit for each write that it includes.
     writes: u8,
 }
@@ -89,6 +104,7 @@ struct State {
 
 struct Model {
     roles: &'static [Role],
+    second: Second,
     left_out: Option<Rule>,
 }
 
@@ -102,6 +118,10 @@ impl Role {
 impl Model {
     fn has(&self, rule: Rule) -> bool {
         self.left_out != Some(rule)
+    }
+
+    fn ballot_epoch(&self, epoch: u64) -> u64 {
+        if self.second == Second::Scoped { epoch.min(1) } else { epoch }
     }
 
     fn rank(&self, row: Option<Row>) -> Option<Ballot> {
@@ -121,11 +141,13 @@ impl Model {
                 all.extend(progress.proposed.iter().filter_map(|row| self.accept(state.clone(), proposer, *row, to)));
             }
             all.extend(state.replicas.iter().filter_map(|from| self.repair(state.clone(), from, to)));
+            all.extend(self.lose_promises(state, to));
         }
         for state in &mut all {
             for (place, replica) in state.replicas.iter().enumerate() {
-                let votes = self.acceptor(replica).votes(replica.epoch);
-                let vote = replica.row.filter(|row| votes && row.ballot.epoch == replica.epoch);
+                let epoch = self.ballot_epoch(replica.epoch);
+                let votes = self.acceptor(replica).votes(epoch);
+                let vote = replica.row.filter(|row| votes && row.ballot.epoch == epoch);
                 let proposals = state.proposers.iter_mut().flat_map(|it| it.proposed.iter().zip(&mut it.voters));
                 proposals.filter(|(row, _)| Some(**row) == vote).for_each(|(_, voters)| *voters |= 1 << place);
             }
@@ -138,19 +160,20 @@ impl Model {
         let (role, progress) = (&self.roles[proposer], &mut state.proposers[proposer]);
         let time = *role.stamps.get(progress.proposed.len())?;
         let is_carried_over = progress.leadership.is_some() && !self.has(Rule::PromiseEndsWithItsEpoch);
-        let ballot = role.ballot(role.epoch + u64::from(role.outlives_epoch && is_carried_over), time);
+        let epoch = role.epoch + u64::from(role.outlives_epoch && is_carried_over);
+        let ballot = role.ballot(self.ballot_epoch(epoch), time);
         let base = progress.leadership.as_ref().map(|leadership| leadership.base(KEY));
         let own_row = state.replicas[usize::from(role.node) - 1].row;
         if let (Some(base), Some(row)) = (base, own_row)
             && (base.is_own_row(row.ballot) || !self.has(Rule::OwnRowIsOfThisPromise))
         {
-            return (to == 0).then(|| self.propose(state, proposer, ballot, own_row)).flatten();
+            return (to == 0).then(|| self.propose(state, proposer, (epoch, ballot), own_row)).flatten();
         }
         let replica = &mut state.replicas[to];
-        if progress.heard & (1 << to) != 0 || replica.epoch > ballot.epoch {
+        if progress.heard & (1 << to) != 0 || replica.epoch > epoch {
             return None;
         }
-        replica.epoch = ballot.epoch;
+        replica.epoch = epoch;
         let promised = Ballot::new(ballot.epoch, ballot.promise);
         if role.promise.is_none() {
             replica.promised = Some(self.acceptor(replica).prepare(ballot).ok()?);
@@ -174,17 +197,23 @@ impl Model {
                 Some(state)
             }
             Some(base) if !base.is_newest_row(newest.map(|row| row.ballot)) => None,
-            _ => self.propose(state, proposer, ballot, newest),
+            _ => self.propose(state, proposer, (epoch, ballot), newest),
         }
     }
 
-    fn propose(&self, mut state: State, proposer: usize, ballot: Ballot, base: Option<Row>) -> Option<State> {
+    fn propose(
+        &self,
+        mut state: State,
+        proposer: usize,
+        (sent_in, ballot): (u64, Ballot),
+        base: Option<Row>,
+    ) -> Option<State> {
         let progress = &mut state.proposers[proposer];
         // A key's stamps rise.
         let time = ballot.stamp.time.max(base.map_or(0, |row| row.ballot.stamp.time + 1));
         let ballot = Ballot { stamp: Stamp { time, ..ballot.stamp }, ..ballot };
         let write = 1 << (2 * proposer + progress.proposed.len());
-        progress.proposed.push(Row { ballot, writes: base.map_or(0, |row| row.writes) | write });
+        progress.proposed.push(Row { ballot, sent_in, writes: base.map_or(0, |row| row.writes) | write });
         progress.voters.push(0);
         (progress.heard, progress.newest) = (0, None);
         if let Some(leadership) = progress.leadership.as_mut().filter(|_| self.has(Rule::UnconfirmedProposalsAreKept)) {
@@ -195,10 +224,10 @@ impl Model {
 
     fn accept(&self, mut state: State, proposer: usize, row: Row, to: usize) -> Option<State> {
         let replica = &mut state.replicas[to];
-        if replica.epoch > row.ballot.epoch {
+        if replica.epoch > row.sent_in {
             return None;
         }
-        replica.epoch = row.ballot.epoch;
+        replica.epoch = row.sent_in;
         if self.acceptor(replica).accept(row.ballot, None).ok()? {
             (replica.row, replica.promised) = (Some(row), None);
         }
@@ -216,6 +245,17 @@ impl Model {
             replica.promised = own(replica).before_repair(replica.partition, row.ballot).or(replica.promised);
         }
         (replica.row, replica.epoch) = (Some(row), replica.epoch.max(from.epoch));
+        Some(state)
+    }
+
+    /// Damage takes the promises of a replica, which serves again in the second epoch.
+    fn lose_promises(&self, state: &State, at: usize) -> Option<State> {
+        let is_fence = self.second == Second::Healing || !self.has(Rule::LostPromisesNeedAFence);
+        if !is_fence || state.replicas[at].epoch != 1 {
+            return None;
+        }
+        let mut state = state.clone();
+        state.replicas[at] = Replica { epoch: 2, promised: None, partition: None, ..state.replicas[at] };
         Some(state)
     }
 
@@ -258,15 +298,30 @@ const THREE_WAYS: &[Role] = &[leader(1, 10, &[50]), leader(2, 20, &[21]), per_ke
 const THREE_LEADERS: &[Role] = &[leader(1, 10, &[50]), leader(2, 20, &[40]), leader(3, 30, &[31])];
 const THREE_EPOCHS: &[Role] =
     &[leader(1, 30, &[50]), Role { epoch: 2, ..leader(2, 20, &[21]) }, Role { epoch: 2, ..per_key(3, &[5]) }];
+const PER_KEY_IN_TWO_EPOCHS: &[Role] = &[per_key(1, &[20]), Role { epoch: 2, ..per_key(2, &[10]) }];
 
 #[test]
 fn no_chosen_write_is_lost_in_any_order_of_events() {
     for roles in [TAKEOVER, BESIDE_PER_KEY, NEW_EPOCH, THREE_WAYS, THREE_LEADERS, THREE_EPOCHS] {
-        let (states, successions) =
-            Model { roles, left_out: None }.explore().unwrap_or_else(|state| panic!("{state:#?}"));
+        let (states, successions) = Model { roles, second: Second::ClusterWide, left_out: None }
+            .explore()
+            .unwrap_or_else(|state| panic!("{state:#?}"));
         assert!(successions > 0, "none of {states} states of {roles:?} has two chosen rows");
     }
-    assert!(Model { roles: RESTART, left_out: None }.explore().is_ok());
+    assert!(Model { roles: RESTART, second: Second::ClusterWide, left_out: None }.explore().is_ok());
+}
+
+#[test]
+fn an_epoch_for_another_keyspace_loses_no_write_but_is_no_fence() {
+    for second in [Second::Scoped, Second::Healing] {
+        for roles in [NEW_EPOCH, PER_KEY_IN_TWO_EPOCHS] {
+            let (states, successions) =
+                Model { roles, second, left_out: None }.explore().unwrap_or_else(|state| panic!("{state:#?}"));
+            assert!(successions > 0, "none of {states} states of {roles:?} has two chosen rows");
+        }
+    }
+    let left_out = Some(Rule::LostPromisesNeedAFence);
+    assert!(Model { roles: PER_KEY_IN_TWO_EPOCHS, second: Second::Scoped, left_out }.explore().is_err());
 }
 
 #[test]
@@ -281,7 +336,8 @@ fn each_rule_is_needed() {
         (Rule::PromiseIsGivenOnce, RESTART),
         (Rule::PromiseEndsWithItsEpoch, NEW_EPOCH),
     ];
-    let is_dispensable =
-        |(rule, roles): &(Rule, &'static [Role])| Model { roles, left_out: Some(*rule) }.explore().is_ok();
+    let is_dispensable = |(rule, roles): &(Rule, &'static [Role])| {
+        Model { roles, second: Second::ClusterWide, left_out: Some(*rule) }.explore().is_ok()
+    };
     assert_eq!(Vec::from_iter(cases.into_iter().filter(is_dispensable).map(|(rule, _)| rule)), []);
 }
