@@ -55,18 +55,28 @@ pub(crate) async fn execute(
     target: &Target,
     command: RegisterCommand,
 ) -> Outcome<RegisterReply> {
-    if target.coordinator.placement().supports(Feature::PartitionProposers) {
-        let started = context.world.clock().now();
-        let outcome = routing::route(context, target, &command).await;
-        // A client that has numbered its write chooses another way to repeat it.
-        if !matches!(outcome.completed.result, Ok(RegisterReply::NeedsTransaction(_))) || command.id.is_some() {
-            return outcome;
-        }
-        context.detach(outcome);
-        let deadline = started + target.timeout;
-        return Outcome::of(Box::pin(transactions::run_one(context, (target.clone(), command), None, deadline)).await);
+    let started = context.world.clock().now();
+    let outcome = if target.coordinator.placement().supports(Feature::PartitionProposers) {
+        routing::route(context, target, &command).await
+    } else {
+        // The cluster may be upgraded, and the keyspace get a unique index, before this ends.
+        Box::pin(execute_key_by_key(context, target.clone(), command.clone())).await
+    };
+    // A client that has numbered its write chooses another way to repeat it.
+    if !matches!(outcome.completed.result, Ok(RegisterReply::NeedsTransaction(_))) || command.id.is_some() {
+        return outcome;
     }
-    let mut target = target.clone();
+    context.detach(outcome);
+    let deadline = started + target.timeout;
+    Outcome::of(Box::pin(transactions::run_one(context, (target.clone(), command), None, deadline)).await)
+}
+
+/// The way of the cluster versions in which partitions have no proposers.
+async fn execute_key_by_key(
+    context: &NodeContext,
+    mut target: Target,
+    command: RegisterCommand,
+) -> Outcome<RegisterReply> {
     // An older node would convert the value.
     if let Some(proposer) = forwarding::proposer(&target, &command.key).filter(|_| !command.is_for_scan) {
         let started = context.world.clock().now();
