@@ -75,7 +75,7 @@ pub struct Extension {
 
 /// The whole command line.
 pub fn declaration(extension: &Extension) -> clap::Command {
-    (extension.declare)(Command::augment_subcommands(Arguments::command()))
+    stormglass_help::with_pastable_examples((extension.declare)(Command::augment_subcommands(Arguments::command())))
 }
 
 /// The command that was asked for.
@@ -124,7 +124,7 @@ pub fn with_groups(command: clap::Command) -> clap::Command {
 #[derive(Debug, Parser)]
 #[command(
     name = "stormglass",
-    version = concat!(env!("CARGO_PKG_VERSION"), " (", env!("STORMGLASS_BUILD"), ")"),
+    version = stormglass_help::BUILD,
     max_term_width = 100,
     subcommand_required = true,
     arg_required_else_help = true,

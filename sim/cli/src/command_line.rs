@@ -9,7 +9,7 @@ use crate::arguments::{Crashes, List, Run};
 #[derive(Debug, Parser)]
 #[command(
     name = "storm",
-    version,
+    version = stormglass_help::BUILD,
     max_term_width = 100,
     after_help = "Exit codes: 0 all checks passed; 1 an expectation failed, or too little happened to prove anything; 2 invalid input \
     or usage; 3 environment failure; 4 undecided within the given bound.\n\n\

@@ -2,7 +2,7 @@
 //! Mutants, coverage and the lists of probes concern these files. A new package in `engine` or `cluster` is included by default.
 
 /// The folders that do not run on a node's `World`, or stand above the node.
-const EXCLUDED: [&str; 13] = [
+const EXCLUDED: [&str; 14] = [
     "engine/benches/",
     "engine/features/",
     "engine/fuzz/",
@@ -12,6 +12,7 @@ const EXCLUDED: [&str; 13] = [
     "cluster/cli/",
     "cluster/commands/",
     "cluster/dynamodb/",
+    "cluster/help/",
     "cluster/program/",
     "cluster/schema/",
     "cluster/server/",

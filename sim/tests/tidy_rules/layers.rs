@@ -32,6 +32,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("cluster/model", &["stormglass_model"]),
     ("cluster/raft", &["stormglass_raft"]),
     ("cluster/protocol", &["stormglass_protocol"]),
+    ("cluster/items", &["stormglass_items"]),
     ("cluster/metadata", &["stormglass_metadata"]),
     ("cluster/api", &["stormglass_api"]),
     ("cluster/register", &["stormglass_register"]),
@@ -44,6 +45,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("cluster/node", &["stormglass_node", "cluster"]),
     ("cluster/dynamodb", &["stormglass_dynamodb"]),
     ("cluster/server", &["stormglass_server"]),
+    ("cluster/help", &["stormglass_help"]),
     ("cluster/commands", &["stormglass_commands"]),
     ("cluster/bench", &["stormglass_bench"]),
     ("cluster/cli", &["stormglass_cli"]),
@@ -69,7 +71,7 @@ fn is_forbidden(package: &str, name: &str) -> bool {
     let Some((owner, _)) = LAYERS.iter().find(|(_, names)| names.contains(&name)) else {
         return match name {
             "madsim" => !package.starts_with("sim"),
-            "clap" => package.starts_with("cluster") && layer(package) < layer("cluster/commands"),
+            "clap" => package.starts_with("cluster") && layer(package) < layer("cluster/help"),
             _ => false,
         };
     };

@@ -1,4 +1,4 @@
-//! Puts the commit into `stormglass --version`.
+//! Puts the commit into the `--version` of the programs.
 //! Outside a Git checkout, `STORMGLASS_COMMIT` names it.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "a build script runs outside the simulator")]
@@ -15,7 +15,7 @@ fn main() {
     // The sources may have been unpacked inside another project's checkout.
     let is_checkout = git(&["ls-files", "--error-unmatch", "build.rs"]).is_some();
     // Only shipped builds follow each commit; others would be recompiled after every one.
-    let follows = std::env::var("OPT_LEVEL").is_ok_and(|level| level == "3");
+    let follows = std::env::var("PROFILE").is_ok_and(|profile| profile == "release");
     if let Some(log) = git(&["rev-parse", "--git-path", "logs/HEAD"]).filter(|_| is_checkout && follows) {
         println!("cargo::rerun-if-changed={log}");
     }
