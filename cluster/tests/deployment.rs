@@ -81,6 +81,9 @@ fn the_check_names_what_cannot_start() {
         ("data: n1.yaml".to_string(), 0, "is a directory"),
         ("data: d\nhttp: localhost:7101".to_string(), 2, "HTTP needs another"),
         ("data: d\nbackups: n1.yaml/copies".to_string(), 0, "backups will fail"),
+        ("data: d\nbackups: volume/copies".to_string(), 0, "backups will fail"),
+        ("data: d\nlog_level: loud".to_string(), 2, "expected one of error, warn"),
+        ("data: d\nnodes: {n1: \"127.0.0.1:7101\", n2: \"localhost:7101\"}".to_string(), 2, "n1 and n2 both have"),
         ("data: d\nnodes: {n1: \"127.0.0.1:7102\"}".to_string(), 0, "is forwarded to port 7101"),
     ] {
         fs::write(&file, format!("node: n1\nlisten: 127.0.0.1:7101\n{keys}")).unwrap();
@@ -90,6 +93,43 @@ fn the_check_names_what_cannot_start() {
             "{keys:.40}: {printed:?}"
         );
     }
+}
+
+#[test]
+fn a_node_tells_its_build_and_logs_administration_and_failed_backups() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = ClusterFiles::new(folder.path(), 1, "backups: volume/copies\n");
+    let (server, address) = (files.serve(1), files.address(1));
+    let version = stormglass(&["--version"]).out;
+    let build = version.trim().strip_prefix("stormglass ").unwrap();
+    assert!(server.greeting.contains(build), "{}", server.greeting);
+    assert!(stormglass(&["status", "--node", &address]).out.contains(build));
+    wait_until("a keyspace is created", || stormglass(&["keyspace", "create", "orders", "--node", &address]).code == 0);
+    assert_ne!(stormglass(&["cluster", "backup", "--node", &address]).code, 0);
+    wait_until("both are logged", || {
+        let log = server.log();
+        log.contains("orders: ok") && log.lines().any(|line| line.contains("ERROR") && line.contains("backup"))
+    });
+}
+
+#[test]
+fn a_cluster_without_the_other_nodes_of_the_file_is_initialized_with_a_warning() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = ClusterFiles::new(folder.path(), 3, "");
+    let _server = files.serve(1);
+    let printed = stormglass(&["cluster", "init", &format!("n1={}", files.address(1))]);
+    assert!(printed.err.contains("also lists n2, n3"), "{printed:?}");
+}
+
+#[test]
+fn a_certificate_that_outlives_its_authority_is_issued_with_a_warning() {
+    let folder = tempfile::tempdir().unwrap();
+    let issue = |command, days| {
+        stormglass(&["cert", command, "n1", "--valid-for", days, "--dir", folder.path().to_str().unwrap()])
+    };
+    assert_eq!(issue("init", "365d").err, "");
+    assert_eq!(issue("node", "365d").err, "");
+    assert!(issue("node", "4000d").err.contains("the CA expires"));
 }
 
 #[test]

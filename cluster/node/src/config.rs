@@ -125,6 +125,8 @@ pub struct ServeConfig {
     pub end_with_input: bool,
     /// Whether the log is JSON.
     pub json: bool,
+    /// The least severe level that is logged.
+    pub log_level: Option<String>,
     /// TLS and access control.
     pub security: Option<SecurityConfig>,
 }
@@ -304,6 +306,7 @@ impl ServeConfig {
             has_engine_sizes,
             end_with_input: raw.end_with_input.unwrap_or(false),
             json: raw.json.unwrap_or(false),
+            log_level: raw.log_level,
             security: security.transpose().map_err(|(name, reason)| field(name, reason))?,
         })
     }

@@ -142,7 +142,7 @@ fn of_requests(vitals: &Vitals, operations: &[OperationCount], responses: &Respo
         ),
         counter(
             "requests_released_encoding",
-            "Requests in the encoding of ccebf750 and earlier releases, which only older clients keep sending.",
+            "Requests in the encoding of 0.1.4 and earlier releases, which only older clients keep sending.",
             one(vitals.requests_released_encoding as f64),
         ),
         counter(
@@ -193,6 +193,11 @@ fn of_security(vitals: &Vitals, security: Option<&NodeSecurity>) -> [Metric; 6] 
 
 fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
     vec![
+        gauge(
+            "build_info",
+            "1, with the version of the program that runs.",
+            vec![(label("version", vitals.build), 1.0)],
+        ),
         gauge("ready", "1 if `/ready` succeeds.", flag(vitals.is_ready)),
         gauge(
             "partitions_without_quorum",

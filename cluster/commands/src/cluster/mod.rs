@@ -105,6 +105,7 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
 }
 
 async fn found(init: &Init, json: bool) -> Result<ExitCode, Failed> {
+    warn_of_absent_members(init, json).await?;
     say("initializing the cluster; waiting for a leader election");
     let (cluster, leader) = found_cluster(init).await?;
     let members: Vec<String> = init.members.iter().map(|(node, _)| node.to_string()).collect();
@@ -114,6 +115,26 @@ async fn found(init: &Init, json: bool) -> Result<ExitCode, Failed> {
         format!("cluster {cluster:016x}: {}; {leader} leads", members.join(" "))
     });
     Ok(ExitCode::SUCCESS)
+}
+
+/// A member that has lost its disk cannot tell that while its peers are down. Only its file still names them.
+async fn warn_of_absent_members(init: &Init, json: bool) -> Result<(), Failed> {
+    let founders: Vec<String> = init.members.iter().map(|(node, _)| node.to_string()).collect();
+    for (node, address) in &init.members {
+        let facts = connect(address).await?.status(init.timeout).await?;
+        let listed =
+            facts.iter().filter(|(name, _)| name == "configured_nodes").flat_map(|(_, nodes)| nodes.split(' '));
+        let absent: Vec<&str> = listed.filter(|listed| !founders.iter().any(|founder| founder == listed)).collect();
+        if !absent.is_empty() && facts.contains(&("node".to_string(), node.to_string())) {
+            let absent = absent.join(", ");
+            let warning = format!(
+                "the file of {node} also lists {absent}, which will not be members. If {node} was in a cluster with \
+                 them, this creates a second, empty one: stop {node}, delete its data, and start them all instead"
+            );
+            crate::data::keys::warn(&warning, json);
+        }
+    }
+    Ok(())
 }
 
 /// Initializes a cluster and waits for a leader. Returns the cluster id and the leader.

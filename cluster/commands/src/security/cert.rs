@@ -19,6 +19,7 @@ use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use stormglass_server::tls::{Authority, CertificateInfo, Issued};
 
+use crate::data::keys::warn;
 use crate::error::Failed;
 use crate::files::Owners;
 use crate::output::print;
@@ -107,6 +108,14 @@ pub(crate) fn cert(command: &Cert, json: bool) -> Result<ExitCode, Failed> {
         Authority::load(&ca, &key).map_err(|why| Failed::usage(format!("{}: {why}", place.dir.display())))?;
     // Nothing is written until every argument has proved valid.
     let issued = issue(&authority, place, nodes, client).map_err(Failed::usage)?;
+    if !is_new && authority.expires() < SystemTime::now() + place.valid_for {
+        let tense = if authority.expires() < SystemTime::now() { "expired" } else { "expires" };
+        let expires = humantime::format_rfc3339_seconds(authority.expires());
+        warn(
+            &format!("the CA {tense} at {expires}, and most clients refuse its certificates from then on; replace it"),
+            json,
+        );
+    }
     if is_new {
         write(&key_file, &key, 0o600)?;
         write(&ca_file, &ca, 0o644)?;

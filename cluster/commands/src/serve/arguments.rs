@@ -63,4 +63,7 @@ pub(crate) struct Serve {
     /// Shut down, as on SIGTERM, when standard input closes. A parent process that holds the pipe then stops the node however it exits.
     #[arg(long)]
     pub(crate) end_with_input: bool,
+    /// The least severe events to log [default: info].
+    #[arg(long, value_name = "LEVEL", value_parser = super::log::LEVELS)]
+    pub(crate) log_level: Option<String>,
 }

@@ -1,7 +1,7 @@
 //! Finds what would keep a node with a well-formed configuration from starting, or from being reached.
 //! What fails on any machine is an error. The rest is a warning, because a file is often checked before its machine is ready.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -49,20 +49,30 @@ pub(super) fn obstacles(config: &ServeConfig) -> Vec<String> {
             Err(_) => found.push(format!("the node will not start until the name in {address} resolves")),
         }
     }
-    found.extend(config.backups.as_deref().and_then(unwritable_backups));
+    found.extend(unusable_backups(config));
     found.extend(forwarded_port(config));
-    let mut addresses = BTreeSet::new();
-    let repeated = config.node.nodes.values().find(|address| !addresses.insert(*address));
-    found.extend(repeated.map(|address| format!("the cluster will not form: two nodes have the address {address}")));
     found
 }
 
-/// Missing parents of this folder are created with the first backup.
-fn unwritable_backups(folder: &Path) -> Option<String> {
-    let existing = folder.ancestors().find(|path| path.exists())?;
-    let is_usable = existing.is_dir() && rustix::fs::access(existing, Access::WRITE_OK).is_ok();
+/// A member of an existing cluster starts anyway, because it ignores the other entries of `nodes`.
+pub(super) fn refuse_shared_address(config: &ServeConfig) -> Result<(), String> {
+    let mut owners = BTreeMap::new();
+    for (node, address) in &config.node.nodes {
+        if let Some(other) = owners.insert(address.replace("localhost:", "127.0.0.1:"), node) {
+            return Err(format!("nodes: {other} and {node} both have the address {address}"));
+        }
+    }
+    Ok(())
+}
+
+/// A node creates this folder, but not its parent, which may be an unmounted disk.
+pub(super) fn unusable_backups(config: &ServeConfig) -> Option<String> {
+    let folder = config.backups.as_deref()?;
+    let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let written = if folder.exists() { folder } else { parent };
+    let is_usable = written.is_dir() && rustix::fs::access(written, Access::WRITE_OK).is_ok();
     (!is_usable)
-        .then(|| format!("backups will fail until {} is a directory that the node may write to", existing.display()))
+        .then(|| format!("backups will fail until {} is a directory that the node may write to", written.display()))
 }
 
 fn forwarded_port(config: &ServeConfig) -> Option<String> {

@@ -80,7 +80,8 @@ pub(crate) fn with_long_options(words: impl Iterator<Item = OsString>) -> Vec<Os
 }
 
 pub(crate) async fn local(local: &Local, json: bool) -> Result<ExitCode, Failed> {
-    log::start(json).map_err(|error| Failed::environment(format!("cannot start the log: {error}")))?;
+    log::start(tracing::Level::INFO, json)
+        .map_err(|error| Failed::environment(format!("cannot start the log: {error}")))?;
     std::panic::set_hook(Box::new(log_panic));
     let ended = run(local, json).await;
     log::flush();

@@ -40,10 +40,18 @@ enum Entry {
     Flushed(SyncSender<()>),
 }
 
+/// The names of the levels, the most severe first.
+pub(super) const LEVELS: [&str; 4] = ["error", "warn", "info", "debug"];
+
+pub(super) fn parse_level(name: &str) -> Result<Level, String> {
+    let level = name.parse().ok().filter(|_| LEVELS.contains(&name.to_ascii_lowercase().as_str()));
+    level.ok_or_else(|| format!("log_level: expected one of {}, got `{name}`", LEVELS.join(", ")))
+}
+
 /// Starts the writer thread and makes it the destination of this process's events.
-pub(super) fn start(json: bool) -> io::Result<()> {
+pub(super) fn start(level: Level, json: bool) -> io::Result<()> {
     let (queue, entries) = sync_channel(QUEUE_LINES);
-    let layer = QueueLayer { queue: queue.clone(), lost: Arc::default(), json };
+    let layer = QueueLayer { queue: queue.clone(), lost: Arc::default(), level, json };
     let lost = layer.lost.clone();
     std::thread::Builder::new().name("log".to_string()).spawn(move || write(&entries, &lost, json))?;
     tracing::subscriber::set_global_default(tracing_subscriber::registry().with(layer)).map_err(io::Error::other)?;
@@ -64,16 +72,17 @@ pub(super) fn flush() {
 struct QueueLayer {
     queue: SyncSender<Entry>,
     lost: Arc<AtomicU64>,
+    level: Level,
     json: bool,
 }
 
 impl<S: Subscriber> Layer<S> for QueueLayer {
     fn enabled(&self, metadata: &Metadata<'_>, _: Context<'_, S>) -> bool {
-        metadata.is_event() && *metadata.level() <= Level::INFO && metadata.target().starts_with("stormglass")
+        metadata.is_event() && *metadata.level() <= self.level && metadata.target().starts_with("stormglass")
     }
 
     fn max_level_hint(&self) -> Option<LevelFilter> {
-        Some(LevelFilter::INFO)
+        Some(LevelFilter::from_level(self.level))
     }
 
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
@@ -166,7 +175,7 @@ mod tests {
     fn logged(json: bool, events: impl FnOnce()) -> (Vec<String>, u64) {
         let (queue, entries) = sync_channel(2);
         let lost = Arc::<AtomicU64>::default();
-        let layer = QueueLayer { queue, lost: lost.clone(), json };
+        let layer = QueueLayer { queue, lost: lost.clone(), level: Level::INFO, json };
         tracing::subscriber::with_default(tracing_subscriber::registry().with(layer), events);
         let lines =
             entries.try_iter().filter_map(|entry| if let Entry::Line(line) = entry { Some(line) } else { None });

@@ -56,7 +56,8 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
         return check(&settings?, json);
     }
     let logs_json = json || settings.as_ref().is_ok_and(|settings| settings.config.json);
-    log::start(logs_json).map_err(|error| Failed::environment(format!("cannot start the log: {error}")))?;
+    let level = settings.as_ref().map_or(tracing::Level::INFO, |settings| settings.log_level);
+    log::start(level, logs_json).map_err(|error| Failed::environment(format!("cannot start the log: {error}")))?;
     std::panic::set_hook(Box::new(log_panic));
     let ended = async { run(&settings?).await }.await.or_else(|failed| {
         tracing::error!("{}", failed.message());
@@ -67,6 +68,7 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
 }
 
 fn check(settings: &Settings, json: bool) -> Result<ExitCode, Failed> {
+    check::refuse_shared_address(&settings.config).map_err(Failed::usage)?;
     let warnings = [settings.warnings(), check::obstacles(&settings.config)].concat();
     let node = settings.config.node.node.to_string();
     let warning = (!warnings.is_empty()).then(|| warnings.join("; "));
@@ -85,7 +87,9 @@ async fn run(settings: &Settings) -> Result<ExitCode, Failed> {
     if settings.config.end_with_input {
         signals.listen_to_input().map_err(unheard)?;
     }
+    tracing::info!("{} starts, version {}", settings.config.node.node, stormglass_help::BUILD);
     settings.warnings().into_iter().for_each(|warning| tracing::warn!("{warning}"));
+    check::unusable_backups(&settings.config).into_iter().for_each(|warning| tracing::warn!("{warning}"));
     let connections_max = descriptors::connections_per_port();
     let config = &settings.config;
     keep_private(&config.node.data);
@@ -157,6 +161,7 @@ async fn open(
     }
     node.set_initial_members(file.initial_members.keys().copied().collect());
     node.set_reopenings(opening.reopenings);
+    node.set_build(stormglass_help::BUILD);
     if file.is_advertised {
         node.advertise();
         tracing::info!("{name} advertises {address}");

@@ -23,6 +23,7 @@ pub(super) struct Settings {
     pub(super) config: ServeConfig,
     pub(super) origins: Vec<Origin>,
     pub(super) access_keys: Option<AccessKeys>,
+    pub(super) log_level: tracing::Level,
     tls: Option<Arc<Tls>>,
 }
 
@@ -41,6 +42,8 @@ impl Settings {
         config.backups = serve.backups.clone().or(config.backups);
         config.hints = serve.hints.or(config.hints);
         config.end_with_input |= serve.end_with_input;
+        let log_level = serve.log_level.as_deref().or(config.log_level.as_deref()).unwrap_or("info");
+        let log_level = super::log::parse_level(log_level).map_err(Failed::usage)?;
         let of_file: Result<Vec<Origin>, _> = config.http_origins.iter().map(|origin| origin.parse()).collect();
         let of_file = of_file.map_err(|reason| Failed::usage(format!("http_origins: {reason}")))?;
         let origins = if serve.http_origin.is_empty() { of_file } else { serve.http_origin.clone() };
@@ -59,7 +62,7 @@ impl Settings {
         };
         let access_keys = access_keys.map_err(Failed::usage)?;
         let tls = config.security.as_ref().map(|security| Tls::load(&security.files, Role::Node(config.node.node)));
-        Ok(Self { tls: tls.transpose().map_err(Failed::usage)?, config, origins, access_keys })
+        Ok(Self { tls: tls.transpose().map_err(Failed::usage)?, config, origins, access_keys, log_level })
     }
 
     /// What an operator should know about a node that can start.

@@ -87,6 +87,7 @@ impl Handler<Box<BackupRequest>> for Arc<Backups> {
 }
 
 fn unreadable_folder(error: engine::Error) -> Error {
+    tracing::error!("a backup request failed, because the backup folder cannot be read: {error}");
     Error::not_applied(ErrorCode::Unavailable, error.to_string())
 }
 
@@ -177,6 +178,9 @@ impl Backups {
     async fn run_job(self: Arc<Self>, manifest: Manifest) {
         let id = manifest.id;
         if let Err(reply) = self.run_stages(manifest).await {
+            if let BackupReply::Failed(reason) = &reply {
+                tracing::error!("this node's part of a cluster backup failed: {reason}");
+            }
             self.with_job(id, |job| job.fail(reply));
         }
     }
@@ -289,6 +293,10 @@ impl Backups {
 
     fn end_backup(&self, made: Result<backup::Made, String>) {
         let Inner { state, survey_at, .. } = &mut *self.backups();
+        match &made {
+            Ok(_) => tracing::info!("backup {} is written", state.making),
+            Err(reason) => tracing::error!("backup {} was not written: {reason}", state.making),
+        }
         (state.making, *survey_at) = (0, Instant::default());
         match made {
             Ok(made) => {

@@ -15,7 +15,7 @@ use super::security::{self, RawSecurity};
 /// The prefix of the environment variables that override keys.
 pub const VARIABLE_PREFIX: &str = "STORMGLASS_SERVE_";
 
-const KEYS: [&str; 25] = [
+const KEYS: [&str; 26] = [
     "node",
     "data",
     "cluster",
@@ -40,6 +40,7 @@ const KEYS: [&str; 25] = [
     "hints",
     "end_with_input",
     "json",
+    "log_level",
     "security",
 ];
 
@@ -75,6 +76,7 @@ pub(super) struct RawConfig {
     pub(super) hints: Option<Size>,
     pub(super) end_with_input: Option<bool>,
     pub(super) json: Option<bool>,
+    pub(super) log_level: Option<String>,
     /// An empty section must not leave a node open.
     #[serde(default, deserialize_with = "even_if_empty")]
     pub(super) security: Option<RawSecurity>,
@@ -108,7 +110,7 @@ impl RawConfig {
         let other: Self = serde_yaml::from_str(&text).map_err(|error| crate::text::yaml_fault(&text, &error).1)?;
         overlay!(self, other, node data cluster listen advertise nodes replication partitions durability wal_segment_bytes);
         overlay!(self, other, memory_bytes memory_limit memtable_bytes compaction max_clock_offset request_timeout);
-        overlay!(self, other, http http_origins dynamodb dynamodb_key backups hints end_with_input json);
+        overlay!(self, other, http http_origins dynamodb dynamodb_key backups hints end_with_input json log_level);
         if let Some(other) = other.security {
             let own = self.security.get_or_insert_default();
             overlay!(own, other, certs ca certificate key mode admin_certificates revocation_timeout audit_log);

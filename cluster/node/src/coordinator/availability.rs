@@ -84,6 +84,16 @@ impl Demand {
         self.short_of(self.placement.all().filter(|partition| !is_met(partition)).count())
     }
 
+    /// The named keyspaces that it concerns; none for the default keyspace.
+    pub fn keyspaces(&self) -> &[String] {
+        &self.keyspaces
+    }
+
+    /// The replicas of each of their keys.
+    pub fn replication(&self) -> usize {
+        self.placement.replication().min(self.placement.members().len())
+    }
+
     pub(super) fn placement(&self) -> &Placement {
         &self.placement
     }

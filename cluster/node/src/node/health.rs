@@ -81,6 +81,11 @@ impl<W: ClusterWorld> Node<W> {
     pub fn set_reopenings(&self, count: u64) {
         self.parts.service.handlers.monitor.reopenings.store(count, Ordering::Relaxed);
     }
+
+    /// Names the program's build in the node's status and metrics. Only the first call counts. The default is this package's version.
+    pub fn set_build(&self, build: &'static str) {
+        self.parts.service.handlers.monitor.build.get_or_init(|| build);
+    }
 }
 
 impl Parts {

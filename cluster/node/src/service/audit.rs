@@ -1,5 +1,5 @@
 //! Records administrative actions with their outcomes. Denials are recorded where they are decided, in `context/access.rs`.
-//! A request that is repeated to poll is recorded once.
+//! A request that is repeated to poll is recorded once. A node without access control has no audit log, and uses its own.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
@@ -8,6 +8,7 @@ use super::rules::with_rule;
 use crate::access::{AuditEvent, Caller, Token};
 use crate::api::Request;
 use crate::backup::{BackupRequest, Manifest};
+use crate::context::NodeContext;
 use crate::metadata::command::{self, Command};
 use crate::outcome::Error;
 
@@ -65,6 +66,20 @@ pub(super) fn command_action(command: &Command) -> Action {
         _ => {}
     }
     Action { name, target, is_polled: false }
+}
+
+pub(super) fn record(context: &NodeContext, event: AuditEvent) {
+    if context.access.security.get().is_some() {
+        return context.access.audit(|| event);
+    }
+    let AuditEvent { action, target, outcome, .. } = event;
+    let action = format!("{action} {target}");
+    // Applications change settings at any rate.
+    if action.starts_with("set ") {
+        tracing::debug!("administration: {}: {outcome}", action.trim_end());
+    } else {
+        tracing::info!("administration: {}: {outcome}", action.trim_end());
+    }
 }
 
 #[derive(Default)]

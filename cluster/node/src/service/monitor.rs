@@ -76,6 +76,7 @@ pub(crate) struct Monitor {
     pub(crate) statistics: Arc<RequestStatistics>,
     /// How often this process has reopened its data.
     pub(crate) reopenings: AtomicU64,
+    pub(crate) build: std::sync::OnceLock<&'static str>,
 }
 
 impl Handler<NodeStatus> for Monitor {
@@ -150,7 +151,16 @@ impl Monitor {
         }
         let reopenings = self.reopenings.load(Ordering::Relaxed);
         facts.extend((reopenings > 0).then(|| Fact { name: "reopenings".to_string(), value: reopenings.to_string() }));
+        if placement.epoch() == 0 {
+            let listed: Vec<_> = context.config.nodes.keys().map(ToString::to_string).collect();
+            facts.push(Fact { name: "configured_nodes".to_string(), value: listed.join(" ") });
+        }
+        facts.push(Fact { name: "build".to_string(), value: self.build().to_string() });
         facts
+    }
+
+    fn build(&self) -> &'static str {
+        self.build.get().copied().unwrap_or(env!("CARGO_PKG_VERSION"))
     }
 
     /// Describes a hung or failing disk under either of the node's engines.
@@ -263,6 +273,7 @@ impl Monitor {
         let status = group.map(|group| group.view().status.clone());
         let stock = self.backups.stock();
         Vitals {
+            build: self.build(),
             is_ready: health.not_ready().is_none(),
             partitions_without_quorum: health.obstacles.partitions_without_quorum,
             has_metadata_leader: status.as_ref().map(|status| status.leader.is_some() && status.stopped.is_none()),

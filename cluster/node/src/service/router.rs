@@ -56,6 +56,7 @@ impl Handlers {
                 migrations,
                 statistics,
                 reopenings: Default::default(),
+                build: Default::default(),
             },
             backups,
             admin: Admin { context: context.clone(), workers: workers.clone() },

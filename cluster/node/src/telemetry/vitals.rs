@@ -9,6 +9,8 @@ use engine::world::Space;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Vitals {
+    /// The version of the program that runs, and its commit.
+    pub build: &'static str,
     /// Whether the node serves its replicas and can write to the default keyspace.
     pub is_ready: bool,
     /// Partitions that this node cannot write at their keyspace's level, counted once per keyspace.
@@ -41,6 +43,6 @@ pub struct Vitals {
     pub requests_denied: u64,
     /// Requests without a credential that a permissive node has served.
     pub requests_anonymous: u64,
-    /// Requests that clients have sent in the encoding of ccebf750 and earlier releases.
+    /// Requests that clients have sent in the encoding of 0.1.4 and earlier releases.
     pub requests_released_encoding: u64,
 }

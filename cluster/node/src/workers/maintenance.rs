@@ -102,6 +102,9 @@ impl Maintenance {
         let own = self.clone();
         drop(self.context.world.tasks().spawn("maintenance", async move {
             let ended = own.run(maintenance).await;
+            if let Err(error) = &ended {
+                tracing::error!("maintenance task {id:016x} failed: {error}");
+            }
             if let Some((_, reply)) = own.state().tasks.iter_mut().find(|(known, _)| *known == id) {
                 *reply = ended.map_or_else(|error| MaintenanceReply::Failed(error.to_string()), MaintenanceReply::Done);
             }

@@ -81,6 +81,7 @@ pub(crate) fn overview(nodes: &[NodeSummary], partitions: &[Value], demands: &[D
     let up: BTreeSet<NodeId> = nodes.iter().filter(|seen| seen.ready().is_ok()).map(|seen| seen.node).collect();
     let (level, headline) = match (writes(&up, partitions), refused_keyspaces(&up, demands)) {
         ((Level::Good | Level::Warning, _), Some(refused)) => (Level::Bad, refused),
+        ((Level::Good, headline), None) => with_fewer_replicas(demands).unwrap_or((Level::Good, headline)),
         (of_default_keyspace, _) => of_default_keyspace,
     };
     let field = |name: &str| newest.map_or(Value::Null, |summary| summary[name].clone());
@@ -122,6 +123,26 @@ fn refused_keyspaces(up: &BTreeSet<NodeId>, demands: &[Demand]) -> Option<String
     let named: Vec<String> =
         shortfalls.filter(|short| !short.keyspaces.is_empty()).map(|short| short.to_string()).collect();
     (!named.is_empty()).then(|| format!("Some writes are refused: {}.", named.join("; ")))
+}
+
+/// The headline of a healthy cluster in which some keyspaces have fewer replicas than the default one.
+fn with_fewer_replicas(demands: &[Demand]) -> Option<(Level, String)> {
+    let usual = demands.first()?.replication();
+    let named = |demand: &Demand| demand.keyspaces().iter().any(|name| !name.starts_with('/'));
+    let fewest = demands
+        .iter()
+        .filter(|demand| named(demand))
+        .map(Demand::replication)
+        .min()
+        .filter(|fewest| *fewest < usual)?;
+    let names = demands.iter().filter(|demand| demand.replication() == fewest).flat_map(Demand::keyspaces);
+    let names: Vec<&String> = names.filter(|name| !name.starts_with('/')).collect();
+    let others = if names.len() > 1 { format!(" and {} more", names.len() - 1) } else { String::new() };
+    let first = names[0].escape_debug();
+    Some((
+        Level::Good,
+        format!("Most writes are stored on {usual} nodes, but on only {fewest} in keyspace `{first}`{others}."),
+    ))
 }
 
 /// Whether quorum writes can succeed on every partition of the default keyspace.

@@ -11,7 +11,7 @@ use stormglass_node::access::check_principal_name;
 use stormglass_node::world::NodeId;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
-use super::certificate::{certificates_in, pem_text};
+use super::certificate::{CertificateInfo, certificates_in, pem_text};
 
 /// Certificates are backdated, for machines whose clocks are behind.
 const BACKDATED: Duration = Duration::from_secs(3_600);
@@ -28,7 +28,10 @@ pub struct Issued {
 }
 
 /// A certificate authority with its key.
-pub struct Authority(Issuer<'static, KeyPair>);
+pub struct Authority {
+    issuer: Issuer<'static, KeyPair>,
+    expires: SystemTime,
+}
 
 impl Authority {
     /// Creates a self-signed authority.
@@ -59,7 +62,15 @@ impl Authority {
         };
         let own = certificates_in(certificates)?.into_iter().find(|der| has_key(der));
         let own = own.ok_or("the CA key does not belong to the CA certificate")?;
-        Issuer::from_ca_cert_der(&own, key).map(Self).map_err(text)
+        Ok(Self {
+            expires: CertificateInfo::of(&own)?.expires,
+            issuer: Issuer::from_ca_cert_der(&own, key).map_err(text)?,
+        })
+    }
+
+    /// The end of its validity, after which most clients refuse what it has signed.
+    pub fn expires(&self) -> SystemTime {
+        self.expires
     }
 
     /// Issues a node's certificate. `hosts` are the names and addresses under which HTTP clients reach it, besides loopback.
@@ -101,7 +112,10 @@ impl Authority {
         parameters.extended_key_usages = usages.to_vec();
         parameters.use_authority_key_identifier_extension = true;
         let key = new_key()?;
-        Ok(Issued { certificate: parameters.signed_by(&key, &self.0).map_err(text)?.pem(), key: key.serialize_pem() })
+        Ok(Issued {
+            certificate: parameters.signed_by(&key, &self.issuer).map_err(text)?.pem(),
+            key: key.serialize_pem(),
+        })
     }
 }
 
