@@ -9,6 +9,6 @@ campaign: storm run over the library
 edits:
   - item: Written::state
     replace: |-
-      let point = self.keys.get(key).or_else(|| before.keys.get(key)).copied().unwrap_or_default();
+      let point = self.keys.get(key).copied().unwrap_or(before);
     with: |-
-      let point = before.keys.get(key).or_else(|| self.keys.get(key)).copied().unwrap_or_default();
+      let point = before;

@@ -8,8 +8,8 @@ check: >-
   a scan, page by page, returns every key that was there all the time
 campaign: storm fuzz scenarios/scan-page-boundary.yaml
 edits:
-  - item: Cursors::advance
+  - item: PartitionMerge::keep
     replace: |-
-      !page.order.reaches(end, furthest.key())
+      !order.reaches(end, furthest.key())
     with: |-
       !end.is_empty()

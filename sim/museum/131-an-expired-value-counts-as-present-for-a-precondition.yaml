@@ -7,8 +7,8 @@ mechanism: >-
 check: a precondition and a read agree on whether a key has a value
 campaign: storm crashes
 edits:
-  - item: key_state
+  - item: state_of
     replace: |-
-      let value = found.and_then(|version| value_of(version, || core.world.clock().wall())).map(|(_, sequence)| sequence);
+      value_of(version, || core.world.clock().wall()).map(|(_, sequence)| sequence)
     with: |-
-      let value = found.filter(|version| version.value.is_some()).map(|version| version.sequence);
+      version.value.map(|_| version.sequence)

@@ -15,11 +15,11 @@ edits:
       if !is_first && false
   - item: Service::submit
     replace: |-
-      let action = self.context.access.security.get()
+      let action = audit::action(&decoded);
     with: |-
       thread_local!(static SEEN: std::cell::RefCell<std::collections::BTreeMap<crate::world::NodeId, crate::rpc::Duplicates>> = Default::default());
       let is_first = || SEEN.with_borrow_mut(|seen| seen.entry(self.context.config.node).or_default().is_first(client, request));
       if slot.is_some() && !is_first() {
           return Metrics::add(&self.context.metrics.client_duplicates, 1);
       }
-      let action = self.context.access.security.get()
+      let action = audit::action(&decoded);

@@ -10,6 +10,6 @@ blind: true
 edits:
   - item: Agreed::after
     replace: |-
-      before.map(ReadRow::version).into_iter().chain(known.into_iter().flat_map(|known| known.earlier.clone()));
+      .chain(known.into_iter().flat_map(|known| known.earlier.iter().copied()));
     with: |-
-      before.map(ReadRow::version).into_iter();
+      ;

@@ -6,7 +6,7 @@ mechanism: >-
 check: resurrections
 campaign: storm fuzz siblings-epoch-change
 edits:
-  - item: serve_replica
+  - item: serve
     replace: |-
       replica.newer_epoch().filter(|_| !has_made_dot)
     with: |-

@@ -8,7 +8,7 @@
 use bytes::Bytes;
 
 /// See the module.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Order {
     #[default]
     Ascending,
@@ -26,6 +26,16 @@ impl Order {
             Self::Ascending => position.clone(),
             Self::Descending => [position, &[0][..]].concat().into(),
         }
+    }
+
+    /// The boundary that leaves only what follows `position` to the next page.
+    pub fn boundary_after(self, position: &Bytes) -> Bytes {
+        Self::descending_if(self == Self::Ascending).boundary_before(position)
+    }
+
+    /// The bound of a range at which a scan starts.
+    pub fn start<'r>(self, (from, until): (&'r Bytes, &'r Bytes)) -> &'r Bytes {
+        if self == Self::Ascending { from } else { until }
     }
 
     /// Whether a page that ends at `boundary` reaches `position`.

@@ -142,6 +142,14 @@ features! {
     ScopedEpochs = 5, "an epoch for one keyspace";
     /// A replica's inventory also has the ranges with only promises, so repair can skip those that no replica lists.
     EmptyRanges = 5, "skipping empty ranges in a repair";
+    /// A proposer's reads of the keys that it has not written yet share a frame, like its writes.
+    BatchedClaims = 5, "batches of a proposer's reads";
+    /// The proposer of an item evaluates its conditions and updates.
+    ItemChanges = 5, "changing an item at its proposer";
+    /// An index query can be restricted to a range of keys, and then reads only their partitions.
+    IndexKeyRanges = 5, "restricting an index query to some keys";
+    /// A scan skips tombstones that it has compared before, if the replicas report the same digest of them.
+    SkippedTombstones = 5, "skipping tombstones by their digest";
 }
 
 impl Feature {

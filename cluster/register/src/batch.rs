@@ -8,14 +8,15 @@
 //! Each write gets its own version, counting down from the ballot, and its own receipt. Only the last one enters the row's history, so a
 //! request without an id remembers the ballot of its batch, together with its own result.
 
-use std::collections::BTreeSet;
-
+use bytes::Bytes;
+use smallvec::SmallVec;
+use stormglass_api::Returned;
 use stormglass_world::{Limit, probe};
 
 use super::state::{Newest, State};
 use super::{Ballot, Effect, Ended, Proposer, Rejection, Update, Upkeep, Wanted, Written};
 use stormglass_model::documents::DocumentError;
-use stormglass_model::versioning::{Applied, Holder, ReadRow, Receipts, Status};
+use stormglass_model::versioning::{Applied, Holder, ReadRow, Receipts, Status, Tagged};
 use stormglass_protocol::outcome::{Cause, Error, ErrorCode};
 
 /// The most requests in one ballot.
@@ -104,11 +105,19 @@ fn apply(
             Ended::Unstaged(state.current.clone(), rejection)
         }
         Step::Reject(rejection) => Ended::Rejected(rejection),
-        Step::Write(written) => {
+        Step::Write(mut written) => {
+            let old = state.current.value.clone();
             let version = state.write(written.value.clone());
-            if let (Some(id), Wanted::Change(update)) = (&proposer.id, &proposer.wanted) {
-                let computed = written.value.clone().filter(|_| update.returns_value);
-                receipts.record(id, Some(Applied { version, computed, warnings: written.warnings.clone() }));
+            let returned =
+                if let Wanted::Change(update) = &proposer.wanted { update.returned } else { Returned::Nothing };
+            if returned == Returned::OldValue {
+                written.value = Some(old.unwrap_or(Tagged::plain(Bytes::new())));
+            }
+            if let Some(id) = &proposer.id {
+                let computed = written.value.clone().filter(|_| returned != Returned::Nothing);
+                let is_previous = returned == Returned::OldValue;
+                receipts
+                    .record(id, Some(Applied { version, computed, is_previous, warnings: written.warnings.clone() }));
             }
             proposer.send(ballot.stamp, Ended::Made(version, written))
         }
@@ -116,7 +125,10 @@ fn apply(
             let version = state.stage(holder, written.as_ref());
             let warnings = written.as_ref().map(|written| written.warnings.clone()).unwrap_or_default();
             proposer.id.into_iter().for_each(|id| {
-                receipts.record(&id, Some(Applied { version, computed: None, warnings: warnings.clone() }));
+                receipts.record(
+                    &id,
+                    Some(Applied { version, computed: None, is_previous: false, warnings: warnings.clone() }),
+                );
             });
             let staged = written.map(|written| Box::new((version, written)));
             proposer.send(ballot.stamp, Ended::Staged(state.current.clone(), staged))
@@ -142,7 +154,12 @@ fn apply(
 }
 
 /// Runs the requests in order, as many as fit. Also returns how many versions they need.
-fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>, receipts: &Receipts) -> (Vec<Step>, u64) {
+fn evaluate(
+    proposers: &[&mut Proposer],
+    ballot: Ballot,
+    newest: Newest<'_>,
+    receipts: &Receipts,
+) -> (SmallVec<[Step; 1]>, u64) {
     // No client can know a version from this batch yet, so any of them fails a condition.
     let mut state = State::new(newest, ballot, 0);
     let Newest { row: newest, has_expired, staged_has_expired, .. } = newest;
@@ -150,11 +167,13 @@ fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>, rec
     let versions = ballot.stamp.time.saturating_sub(newest.map_or(0, |row| row.row.stamp.time));
     let versions = versions.saturating_sub((has_expired || staged_has_expired).into());
     let count = usize::try_from(versions).unwrap_or(usize::MAX).clamp(1, BATCH_MAX.get());
-    let (mut bytes, mut steps) = (0, Vec::new());
-    let (mut numbers, mut needs_history) = (BTreeSet::new(), false);
-    for proposer in proposers.iter().take(count) {
+    let mut bytes = 0;
+    let mut steps = SmallVec::new();
+    let mut needs_history = false;
+    let number = |proposer: &Proposer| proposer.id.map(|id| (id.origin, id.number));
+    for (place, proposer) in proposers.iter().enumerate().take(count) {
         // A second attempt of a request needs the receipt of the first.
-        if proposer.id.is_some_and(|id| !numbers.insert((id.origin, id.number))) {
+        if proposer.id.is_some() && proposers[..place].iter().any(|earlier| number(earlier) == number(proposer)) {
             probe("paxos: two attempts of a request wait for one ballot");
             break;
         }

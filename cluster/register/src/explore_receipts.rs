@@ -99,7 +99,7 @@ impl Model {
                 Effect::Write(Written { value, ..Written::default() })
             }
         });
-        update.returns_value = true;
+        update.returned = stormglass_api::Returned::NewValue;
         // A rule of the row is left out by giving a late copy an id to which it does not apply.
         if !self.has(Rule::FloorRefuses) && place == 0 && value_of(&Current::of(row_of(state).as_ref())).contains(&b'c')
         {

@@ -8,8 +8,9 @@
 //! proposal without one never will be, once a higher ballot is accepted. A write without a request id has only the row's short history
 //! to go by, so later writes can leave its outcome unknown.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use smallvec::SmallVec;
 use stormglass_world::probe;
 
 use super::{Ballot, Current, Effect, Rejection, Resolution, Update, Upkeep, Written};
@@ -43,8 +44,8 @@ pub struct Tally<'c> {
     configuration: &'c Configuration,
     /// The votes required in each replica set of the configuration.
     required: usize,
-    given: BTreeSet<NodeId>,
-    refused: BTreeSet<NodeId>,
+    given: SmallVec<[NodeId; 8]>,
+    refused: SmallVec<[NodeId; 8]>,
 }
 
 /// The state of a tally.
@@ -58,13 +59,13 @@ pub enum Standing {
 
 impl<'c> Tally<'c> {
     pub fn new(configuration: &'c Configuration, required: usize) -> Self {
-        Self { configuration, required, given: BTreeSet::new(), refused: BTreeSet::new() }
+        Self { configuration, required, given: SmallVec::new(), refused: SmallVec::new() }
     }
 
     /// Records a replica's first response. Later ones are ignored.
     pub fn note(&mut self, node: NodeId, is_given: bool) {
         if !self.given.contains(&node) && !self.refused.contains(&node) {
-            if is_given { &mut self.given } else { &mut self.refused }.insert(node);
+            if is_given { &mut self.given } else { &mut self.refused }.push(node);
         }
     }
 
@@ -97,7 +98,7 @@ pub struct Proposer {
 pub enum Ended {
     /// The state that was read.
     Holds(Current),
-    /// The change was applied with this version.
+    /// The change was applied with this version. The value is the one before it, if the update returns that.
     Made(Stamp, Written),
     /// The condition failed against this state.
     Differs(Current),
@@ -141,7 +142,7 @@ impl Proposer {
     }
 
     /// The result that a receipt stands for. If this proposer made it, it still knows a value that was too large to keep.
-    pub(crate) fn result_of(&self, Applied { version, computed, warnings }: Applied) -> Ended {
+    pub(crate) fn result_of(&self, Applied { version, computed, warnings, .. }: Applied) -> Ended {
         let mut own = self.sent.iter().filter(|(_, ended)| matches!(ended, Ended::Made(made, _) if *made == version));
         match (own.next(), own.next()) {
             (Some((_, ended)), None) if computed.is_none() => ended.clone(),

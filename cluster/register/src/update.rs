@@ -4,7 +4,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use stormglass_api::Current;
+use stormglass_api::{Current, Returned};
 use stormglass_model::documents::DocumentError;
 use stormglass_model::versioning::{Expires, Tagged};
 use stormglass_protocol::outcome::Error;
@@ -53,13 +53,12 @@ pub struct Update {
     effect: Arc<dyn Fn(&Current) -> Effect + Send + Sync>,
     /// Whether clients repeat it while it fails, as they do to acquire a lock.
     pub is_poll: bool,
-    /// Whether the client is told the new value, which a receipt must then keep.
-    pub returns_value: bool,
+    pub returned: Returned,
 }
 
 impl Update {
     pub fn new(effect: impl Fn(&Current) -> Effect + Send + Sync + 'static) -> Self {
-        Self { effect: Arc::new(effect), is_poll: false, returns_value: false }
+        Self { effect: Arc::new(effect), is_poll: false, returned: Returned::Nothing }
     }
 
     pub fn effect(&self, current: &Current) -> Effect {

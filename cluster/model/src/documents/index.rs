@@ -221,11 +221,23 @@ fn collect(
 /// Builds an entry: the escaped place, a terminator that it cannot contain, and the key.
 #[doc(hidden)]
 pub fn entry(place: &[u8], key: &[u8]) -> Bytes {
-    [&escaped(place)[..], &END, key].concat().into()
+    let mut entry = Vec::with_capacity(2 * place.len() + END.len() + key.len());
+    write_entry(place, key, &mut entry);
+    entry.into()
+}
+
+/// Appends an [`entry`].
+#[doc(hidden)]
+pub fn write_entry(place: &[u8], key: &[u8], out: &mut impl Extend<u8>) {
+    out.extend(escape(place).chain(END).chain(key.iter().copied()));
+}
+
+fn escape(place: &[u8]) -> impl Iterator<Item = u8> {
+    place.iter().flat_map(|byte| [*byte, u8::MAX].into_iter().take(if *byte == 0 { 2 } else { 1 }))
 }
 
 pub(super) fn escaped(place: &[u8]) -> Vec<u8> {
-    place.iter().flat_map(|byte| [*byte, u8::MAX].into_iter().take(if *byte == 0 { 2 } else { 1 })).collect()
+    escape(place).collect()
 }
 
 /// The escaped first bytes of an entry or position, if its place is long enough to have been truncated.

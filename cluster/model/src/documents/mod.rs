@@ -38,7 +38,7 @@ pub use self::conversion::Conversion;
 pub use self::conversion::{Inferred, Side, are_same};
 pub use self::decimal::Decimal;
 pub use self::index::IndexDefinition;
-pub use self::index::{Query, ValueFormat, entry, key_of};
+pub use self::index::{Query, ValueFormat, entry, key_of, write_entry};
 pub use self::json::check;
 use self::json::{Json, Work};
 pub use self::json::{Nesting, text as json_text};

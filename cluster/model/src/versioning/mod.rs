@@ -47,3 +47,9 @@ pub use row::ReadRow;
 pub use row::{MalformedRow, Row};
 pub use siblings::{Actor, Siblings, VALUE_BYTES_MAX as SIBLING_BYTES_MAX, VersionVector};
 pub use stamp::{NotAStamp, Stamp};
+
+/// The encoding of a message, in [transient](stormglass_world::transient) memory.
+#[doc(hidden)]
+pub fn encode_transient(message: &impl prost::Message) -> bytes::Bytes {
+    stormglass_world::transient::build(message.encoded_len(), |buffer| message.encode_raw(buffer))
+}

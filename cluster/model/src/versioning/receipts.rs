@@ -13,7 +13,7 @@ use bytes::Bytes;
 use prost::Message;
 use stormglass_world::{Limit, NodeId};
 
-use super::{ReadRow, Stamp, Tagged};
+use super::{ReadRow, Stamp, Tagged, encode_transient};
 
 /// A key takes no further write while its row has this many receipts.
 const RECEIPTS_MAX: usize = 8_192;
@@ -53,8 +53,10 @@ impl RequestId {
 #[doc(hidden)]
 pub struct Applied {
     pub version: Stamp,
-    /// The value, if the request computed it. `None` also if it was too large to keep.
+    /// The value that the client is told. `None` also if it was too large to keep.
     pub computed: Option<Tagged>,
+    /// Whether that is the value which the write has replaced, and not the one that it computed.
+    pub is_previous: bool,
     pub warnings: Vec<String>,
 }
 
@@ -113,6 +115,9 @@ struct Receipt {
     is_row_value: bool,
     #[prost(string, repeated, tag = "8")]
     warnings: Vec<String>,
+    /// Set only from cluster version 5 on.
+    #[prost(bool, tag = "9")]
+    is_previous: bool,
 }
 
 impl Receipt {
@@ -148,7 +153,8 @@ impl Receipts {
         {
             let tagged = |value| Tagged { value, migration: receipt.migration, expires: None };
             let computed = receipt.computed.clone().map(tagged);
-            return Status::Applied(Applied { version, computed, warnings: receipt.warnings.clone() });
+            let warnings = receipt.warnings.clone();
+            return Status::Applied(Applied { version, computed, is_previous: receipt.is_previous, warnings });
         }
         let is_replaced = receipt.is_some_and(|receipt| id.attempt < receipt.attempt);
         let is_answered = ledger.is_some_and(|ledger| id.number < ledger.floor);
@@ -174,7 +180,8 @@ impl Receipts {
         ledger.until = ledger.until.max(id.deadline);
         let receipt = match applied {
             None => Receipt { number: id.number, attempt: id.attempt, ..Receipt::default() },
-            Some(Applied { version, computed, warnings }) => Receipt {
+            Some(Applied { version, computed, is_previous, warnings }) => Receipt {
+                is_previous,
                 number: id.number,
                 version_time: Some(version.time),
                 version_node: version.node.0.into(),
@@ -198,14 +205,15 @@ impl Receipts {
             let floor = ledger.floor;
             ledger.receipts.retain(|receipt| receipt.number >= floor);
             for receipt in &mut ledger.receipts {
-                receipt.is_row_value = receipt.version() == Some(version) && receipt.computed.take().is_some();
+                receipt.is_row_value =
+                    receipt.version() == Some(version) && !receipt.is_previous && receipt.computed.take().is_some();
                 match receipt.result_bytes() {
                     bytes if bytes <= RESULT_BYTES_MAX.min(bytes_left) => bytes_left -= bytes,
                     _ => (receipt.computed, receipt.warnings) = (None, Vec::new()),
                 }
             }
         }
-        (self.encode_to_vec().into(), self.ledgers.iter().map(|ledger| ledger.until).max().unwrap_or(0))
+        (encode_transient(&self), self.ledgers.iter().map(|ledger| ledger.until).max().unwrap_or(0))
     }
 }
 
@@ -229,7 +237,7 @@ mod tests {
         let (version, value) = (Stamp { time, node: NodeId(1) }, Bytes::copy_from_slice(value));
         let mut receipts = Receipts::of(before);
         let computed = Some(Tagged::plain(value.clone()));
-        receipts.record(id, Some(Applied { version, computed, warnings: Vec::new() }));
+        receipts.record(id, Some(Applied { version, computed, is_previous: false, warnings: Vec::new() }));
         let agreed = Agreed::after(before, 1, version).with_receipts(receipts, time);
         ReadRow::decode(ReadRow::of_agreed(Row { stamp: version, value: Some(value) }, agreed, None).stored).unwrap()
     }

@@ -12,10 +12,11 @@
 
 use bytes::Bytes;
 use prost::Message;
-use stormglass_world::NodeId;
+use smallvec::SmallVec;
+use stormglass_world::{NodeId, transient};
 
 use super::intent::StoredIntent;
-use super::{Expires, Intent, MalformedRow, Outbox, ReadRow, Receipts, Stamp};
+use super::{Expires, Intent, MalformedRow, Outbox, ReadRow, Receipts, Stamp, encode_transient};
 
 /// Limits on the predecessors that a row records: their number, and their age in hybrid time (ten seconds).
 const EARLIER_MAX: usize = 8;
@@ -30,7 +31,7 @@ pub struct Agreed {
     /// The version returned to the writer.
     pub version: Stamp,
     /// All preceding versions from the time `since` on, newest first.
-    earlier: Vec<Stamp>,
+    earlier: SmallVec<[Stamp; EARLIER_MAX + 1]>,
     since: u64,
     /// See [`Tagged::migration`].
     pub(super) migration: u64,
@@ -108,9 +109,11 @@ impl Agreed {
     pub fn after(before: Option<&ReadRow>, epoch: u64, version: Stamp) -> Self {
         let known = before.and_then(|row| row.agreed.as_deref());
         let mut since = version.time.saturating_sub(EARLIER_TIME).max(known.map_or(0, |known| known.since));
-        let all =
-            before.map(ReadRow::version).into_iter().chain(known.into_iter().flat_map(|known| known.earlier.clone()));
-        let mut earlier: Vec<Stamp> = all.take_while(|stamp| stamp.time >= since).collect();
+        let all = before
+            .map(ReadRow::version)
+            .into_iter()
+            .chain(known.into_iter().flat_map(|known| known.earlier.iter().copied()));
+        let mut earlier: SmallVec<[Stamp; EARLIER_MAX + 1]> = all.take_while(|stamp| stamp.time >= since).collect();
         if earlier.len() > EARLIER_MAX {
             earlier.truncate(EARLIER_MAX);
             since = earlier[EARLIER_MAX - 1].time;
@@ -130,7 +133,7 @@ impl Agreed {
     }
 
     pub fn with_attachments(self, intent: Option<Intent>, outbox: Option<(u32, &Outbox)>) -> Self {
-        let (feed, outbox) = outbox.map(|(feed, outbox)| (feed, outbox.encode_to_vec().into())).unwrap_or_default();
+        let (feed, outbox) = outbox.map(|(feed, outbox)| (feed, encode_transient(outbox))).unwrap_or_default();
         Self {
             attachments: (intent.is_some() || feed != 0).then(|| Box::new(Attachments { intent, feed, outbox })),
             ..self
@@ -159,12 +162,12 @@ impl Agreed {
     }
 
     pub(super) fn store(&self) -> StoredAgreed {
-        let (mut times, mut nodes) =
-            (Vec::with_capacity(8 * self.earlier.len()), Vec::with_capacity(self.earlier.len()));
-        for stamp in &self.earlier {
-            times.extend_from_slice(&stamp.time.to_le_bytes());
-            prost::encode_length_delimiter(stamp.node.0.into(), &mut nodes).expect("a vector has room for a varint");
-        }
+        let earlier_times = transient::build(8 * self.earlier.len(), |times| {
+            self.earlier.iter().for_each(|stamp| times.extend_from_slice(&stamp.time.to_le_bytes()));
+        });
+        let earlier_nodes = transient::build(3 * self.earlier.len(), |nodes| {
+            self.earlier.iter().for_each(|stamp| prost::encoding::encode_varint(stamp.node.0.into(), nodes));
+        });
         let attachments = self.attachments.as_deref();
         StoredAgreed {
             intent: attachments.and_then(|it| it.intent.as_ref()).map(|intent| Box::new(intent.store())),
@@ -173,8 +176,8 @@ impl Agreed {
             epoch: self.epoch,
             time: self.version.time,
             node: u32::from(self.version.node.0),
-            earlier_times: times.into(),
-            earlier_nodes: nodes.into(),
+            earlier_times,
+            earlier_nodes,
             since: self.since,
             migration: self.migration,
             promise: self.promise,
@@ -190,7 +193,7 @@ impl Agreed {
         };
         let malformed = || MalformedRow("invalid list of earlier versions".to_string());
         let (times, []) = stored.earlier_times.as_chunks::<8>() else { return Err(malformed()) };
-        let (mut earlier, mut nodes) = (Vec::with_capacity(times.len()), &stored.earlier_nodes[..]);
+        let (mut earlier, mut nodes) = (SmallVec::new(), &stored.earlier_nodes[..]);
         for time in times {
             let node = prost::decode_length_delimiter(&mut nodes).map_err(|_| malformed())?;
             earlier.push(stamp(u64::from_le_bytes(*time), node)?);
@@ -229,7 +232,7 @@ mod tests {
         let bytes = Lists { times: vec![u64::MAX, 7], nodes: vec![65_535, 0] }.encode_to_vec();
         let agreed = read(&bytes).unwrap();
         let expected = [Stamp { time: u64::MAX, node: NodeId(65_535) }, Stamp { time: 7, node: NodeId(0) }];
-        assert_eq!(agreed.earlier, expected);
+        assert_eq!(agreed.earlier[..], expected);
         assert_eq!(agreed.store().encode_to_vec(), bytes);
         for nodes in [vec![], vec![65_536]] {
             assert!(read(&Lists { times: vec![7], nodes }.encode_to_vec()).is_err());

@@ -7,12 +7,12 @@ use std::num::NonZeroU64;
 
 use bytes::Bytes;
 use prost::Message;
-use prost::encoding::decode_varint;
+use prost::encoding::{DecodeContext, decode_key, decode_varint};
 use stormglass_world::NodeId;
 
 use super::register::{Agreed, Attachments, StoredAgreed, Tagged};
 use super::siblings::{Siblings, StoredSiblings};
-use super::{Expires, Intent, Outbox, Stamp};
+use super::{Expires, Intent, Outbox, Stamp, encode_transient};
 
 /// A key's state at one version.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,9 +34,10 @@ struct StoredRow {
     time: u64,
     #[prost(uint32, tag = "2")]
     node: u32,
-    #[prost(message, repeated, tag = "3")]
-    cells: Vec<StoredCell>,
-    /// Replaces `cells` in keyspaces that keep siblings.
+    /// A repeated field, of which no row has more than one yet.
+    #[prost(message, optional, tag = "3")]
+    cell: Option<StoredCell>,
+    /// Replaces `cell` in keyspaces that keep siblings.
     #[prost(message, optional, tag = "4")]
     siblings: Option<StoredSiblings>,
     /// Set in linearizable keyspaces.
@@ -68,34 +69,44 @@ fn only_field(bytes: &[u8], key: u8) -> Option<&[u8]> {
     (length == content.len() as u64).then_some(content)
 }
 
+impl StoredRow {
+    fn parse(mut bytes: Bytes) -> Result<Self, MalformedRow> {
+        let malformed = |error: prost::DecodeError| MalformedRow(error.to_string());
+        let mut row = Self::default();
+        let mut cells = 0;
+        while !bytes.is_empty() {
+            let (tag, wire_type) = decode_key(&mut bytes).map_err(malformed)?;
+            cells += usize::from(tag == u32::from(CELL_KEY >> 3));
+            row.merge_field(tag, wire_type, &mut bytes, DecodeContext::default()).map_err(malformed)?;
+        }
+        if cells > 1 && row.siblings.is_none() {
+            return Err(MalformedRow(format!("expected one cell, found {cells}")));
+        }
+        Ok(row)
+    }
+}
+
 impl Row {
     /// The bytes that the engine stores and messages carry.
     pub fn encode(&self) -> Bytes {
-        self.encode_expiring(None)
+        self.store(None).encode_to_vec().into()
     }
 
+    /// The result is [transient](stormglass_world::transient).
     #[doc(hidden)]
     pub fn encode_expiring(&self, expires: Expires) -> Bytes {
-        Bytes::from(self.store(expires).encode_to_vec())
+        encode_transient(&self.store(expires))
     }
 
     fn store(&self, expires: Expires) -> StoredRow {
-        let cells = self.value.iter().map(|value| StoredCell { name: Bytes::new(), value: value.clone() }).collect();
+        let cell = self.value.clone().map(|value| StoredCell { name: Bytes::new(), value });
         let (time, node) = (self.stamp.time, u32::from(self.stamp.node.0));
-        StoredRow {
-            time,
-            node,
-            cells,
-            siblings: None,
-            agreed: None,
-            expires_micros: expires.map_or(0, NonZeroU64::get),
-        }
+        StoredRow { time, node, cell, siblings: None, agreed: None, expires_micros: expires.map_or(0, NonZeroU64::get) }
     }
 
     /// Decodes the output of [`Row::encode`] without copying the value. If there are siblings, returns the newest.
     pub fn decode(bytes: Bytes) -> Result<Self, MalformedRow> {
-        let stored = StoredRow::decode(bytes).map_err(|error| MalformedRow(error.to_string()))?;
-        Self::read(stored).map(|(row, _)| row)
+        Self::read(StoredRow::parse(bytes)?).map(|(row, _)| row)
     }
 
     /// Decodes a stamp and a value without building a [`StoredRow`], because a request decodes its row several times.
@@ -115,11 +126,9 @@ impl Row {
             return Ok((row, Some(Box::new(siblings))));
         }
         let node = u16::try_from(stored.node).map_err(|_| MalformedRow(format!("invalid node id {}", stored.node)))?;
-        let value = match <[StoredCell; 1]>::try_from(stored.cells) {
-            Ok([cell]) if cell.name.is_empty() => Some(cell.value),
-            Ok([cell]) => return Err(MalformedRow(format!("unknown cell {:?}", cell.name))),
-            Err(cells) if cells.is_empty() => None,
-            Err(cells) => return Err(MalformedRow(format!("expected one cell, found {}", cells.len()))),
+        let value = match stored.cell {
+            Some(cell) if !cell.name.is_empty() => return Err(MalformedRow(format!("unknown cell {:?}", cell.name))),
+            cell => cell.map(|cell| cell.value),
         };
         Ok((Self { stamp: Stamp { time: stored.time, node: NodeId(node) }, value }, None))
     }
@@ -149,7 +158,7 @@ impl ReadRow {
     }
 
     fn decode_general(stored: Bytes) -> Result<Self, MalformedRow> {
-        let read = StoredRow::decode(stored.clone()).map_err(|error| MalformedRow(error.to_string()))?;
+        let read = StoredRow::parse(stored.clone())?;
         let agreed = read.agreed.as_ref().map(Agreed::read).transpose()?.map(Box::new);
         let expires = NonZeroU64::new(read.expires_micros);
         let (row, siblings) = Row::read(read)?;
@@ -158,12 +167,12 @@ impl ReadRow {
 
     /// This row, for a cache. Its value may be a slice of a much larger request, which would stay in memory with it.
     pub fn detached(self) -> Self {
-        Self::decode(self.stored.clone()).unwrap_or(self)
+        Self::decode(Bytes::copy_from_slice(&self.stored)).unwrap_or(self)
     }
 
     /// A row whose stamp is that of a ballot.
     pub fn of_agreed(row: Row, agreed: Agreed, expires: Expires) -> Self {
-        let stored = StoredRow { agreed: Some(agreed.store()), ..row.store(expires) }.encode_to_vec().into();
+        let stored = encode_transient(&StoredRow { agreed: Some(agreed.store()), ..row.store(expires) });
         Self { stored, row, siblings: None, agreed: Some(Box::new(agreed)), expires }
     }
 

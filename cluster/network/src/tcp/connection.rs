@@ -79,7 +79,8 @@ async fn transfer(
 ) -> Ending {
     let coalesces = matches!((shared.identity, peer), (Peer::Node(_), Peer::Node(_)));
     let mut writing = pin!(write_frames(writer, outgoing, coalesces));
-    let mut reading = pin!(read_frames(reader, peer, &shared.inbox, STANDSTILL_MAX));
+    let decoder = Decoder::new(matches!(shared.identity, Peer::Node(_)));
+    let mut reading = pin!(read_frames(reader, decoder, peer, &shared.inbox, STANDSTILL_MAX));
     poll_fn(|context| {
         if let Poll::Ready(ending) = writing.as_mut().poll(context) {
             return Poll::Ready(ending);
@@ -99,11 +100,11 @@ async fn transfer(
 
 async fn read_frames(
     mut reader: impl AsyncRead + Unpin,
+    mut decoder: Decoder,
     peer: Peer,
     inbox: &InboxSender,
     standstill_max: Duration,
 ) -> Ending {
-    let mut decoder = Decoder::default();
     let mut arriving = None;
     loop {
         if arriving.is_none()
@@ -148,10 +149,12 @@ async fn read_frames(
 
 async fn write_frames(mut writer: impl AsyncWrite + Unpin, outgoing: &Queue, coalesces: bool) -> Ending {
     let mut batch = BytesMut::with_capacity(BATCH_BYTES);
-    while let Some(frames) = outgoing.take(BATCH_BYTES).await {
+    let mut frames = Vec::new();
+    while outgoing.take(BATCH_BYTES, &mut frames).await {
         if let Err(error) = write_batch(&mut writer, &mut batch, &frames).await {
             return error.into();
         }
+        frames.clear();
         if coalesces || !outgoing.is_empty() {
             tokio::task::yield_now().await;
         }
@@ -196,7 +199,8 @@ mod tests {
         let frame = vec![7; 100_000];
         client.write_all(&header(&frame)).await.unwrap();
         client.write_all(&frame[..50_000]).await.unwrap();
-        let ending = read_frames(node, Peer::Client(ClientId(1)), &sender, Duration::from_millis(5)).await;
+        let ending =
+            read_frames(node, Decoder::default(), Peer::Client(ClientId(1)), &sender, Duration::from_millis(5)).await;
         assert!(matches!(&ending, Ending::InputOutput(why) if why.contains("stalled")), "{ending:?}");
     }
 

@@ -16,7 +16,7 @@
 //! Payloads are opaque. There is no encryption or authentication.
 
 use bytes::{Buf as _, Bytes, BytesMut};
-use stormglass_world::MAX_FRAME_BYTES;
+use stormglass_world::{MAX_FRAME_BYTES, transient};
 
 /// Bytes before the payload.
 pub(super) const HEADER_BYTES: usize = 8;
@@ -62,10 +62,16 @@ pub(super) fn header(payload: &[u8]) -> [u8; HEADER_BYTES] {
 /// Splits a byte stream into frames.
 #[derive(Debug, Default)]
 pub(super) struct Decoder {
+    /// Whether small frames may share their memory. A node drops each with its request, but an application may keep a value.
+    is_transient: bool,
     arrived: BytesMut,
 }
 
 impl Decoder {
+    pub(super) fn new(is_transient: bool) -> Self {
+        Self { is_transient, ..Self::default() }
+    }
+
     /// The buffer to append input to. It always has spare capacity.
     pub(super) fn room(&mut self) -> &mut BytesMut {
         // An empty buffer starts over, so that small frames keep using the same cache lines.
@@ -90,7 +96,7 @@ impl Decoder {
             return Err(FrameError::Checksum { found, announced });
         }
         if length <= READ_BYTES {
-            let frame = Bytes::copy_from_slice(payload);
+            let frame = if self.is_transient { transient::copy(payload) } else { Bytes::copy_from_slice(payload) };
             self.arrived.advance(HEADER_BYTES + length);
             return Ok(Some(frame));
         }

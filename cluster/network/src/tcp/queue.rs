@@ -126,16 +126,15 @@ impl Queue {
         locked(&self.waiting).frames.frames() == 0
     }
 
-    /// Waits for frames and dequeues about `bytes` of them. Returns `None` once
+    /// Waits for frames and moves about `bytes` of them to `taken`, which must be empty. Returns `false` once
     /// the queue is closed. Single consumer; cancel safe.
-    pub(super) async fn take(&self, bytes: usize) -> Option<Vec<Queued>> {
+    pub(super) async fn take(&self, bytes: usize, taken: &mut Vec<Queued>) -> bool {
         loop {
             self.wait().await;
             let mut waiting = locked(&self.waiting);
             if waiting.closed {
-                return None;
+                return false;
             }
-            let mut taken = Vec::new();
             let mut taken_bytes = 0;
             self.update(&mut waiting.frames, |frames, now| {
                 while taken_bytes < bytes
@@ -147,7 +146,7 @@ impl Queue {
             });
             waiting.sent += taken.len() as u64;
             if !taken.is_empty() {
-                return Some(taken);
+                return true;
             }
         }
     }
@@ -193,10 +192,11 @@ mod tests {
         for frame in ["aa", "bb", "cc"] {
             queue.push(frame.into(), Delivery::default());
         }
-        let taken = queue.take(3).await.unwrap();
+        let mut taken = Vec::new();
+        assert!(queue.take(3, &mut taken).await);
         assert!(taken.iter().map(|queued| &queued.frame).eq(["aa", "bb"]));
         queue.close();
-        assert!(queue.take(1).await.is_none());
+        assert!(!queue.take(1, &mut Vec::new()).await);
         queue.push("dd".into(), Delivery::default());
         assert_eq!((queue.statistics().frames_dropped, queue.losses.load(Ordering::Relaxed)), (1, 1));
     }

@@ -100,7 +100,7 @@ impl NodeContext {
                 continue;
             }
             if let Some(report) = &mut completed.report {
-                report.took_micros = (target.waited + clock.now().saturating_since(started)).as_micros() as u64;
+                report.took_micros = (target.waited + clock.read_again().saturating_since(started)).as_micros() as u64;
             }
             return Outcome { completed, follow_up: late.map(|late| FollowUp { coordinator, late }) };
         }

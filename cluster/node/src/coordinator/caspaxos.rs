@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use smallvec::SmallVec;
 use stormglass_world::{Clock, Instant, World, probe};
 
 use super::fail_fast::{Wanted as Asked, in_vain};
@@ -24,7 +25,7 @@ use super::leaderships::Led;
 use super::proposal_queue::{Pending, Place, Terms, Turn, WAITING_MAX};
 use super::vote_failures::{hidden_by_other_writes, not_its_turn, refused, timed_out};
 use super::votes::Votes;
-use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Tried, majority};
+use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Nodes, Tried, majority};
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
@@ -82,7 +83,7 @@ pub(super) enum Round {
 
 /// The replicas and quorum of a request in one epoch.
 pub(super) struct Asking {
-    pub(super) nodes: Vec<NodeId>,
+    pub(super) nodes: Nodes,
     pub(super) counted: Counted,
     required: usize,
 }
@@ -228,7 +229,7 @@ impl Coordinator {
 
     fn begin_agreement(&self, agreement: &mut Agreement) -> Result<(Asking, ConsistencyReport), Box<Tried<Ended>>> {
         let asking = self.asking(agreement).map_err(|failure| Tried::refused(agreement.failed(failure)))?;
-        let mut report = self.report_of(agreement, &asking);
+        let mut report = ConsistencyReport::new(self.node, agreement.level, asking.required, &asking.nodes);
         if let Some(failure) = in_vain(&mut report, &asking.counted, Asked::Write, &self.gone.load()) {
             return Err(Box::new(Tried::given_up(agreement.failed(failure), report)));
         }
@@ -360,10 +361,6 @@ impl Coordinator {
         }
     }
 
-    pub(super) fn report_of(&self, agreement: &Agreement, asking: &Asking) -> ConsistencyReport {
-        ConsistencyReport::new(self.node, agreement.level, asking.required, &asking.nodes)
-    }
-
     fn asking(&self, agreement: &mut Agreement) -> Result<Asking, Error> {
         let Agreement { key, level, .. } = agreement;
         // Validate the level before raising it.
@@ -374,7 +371,7 @@ impl Coordinator {
             *level = Level::Quorum;
         }
         let (nodes, required, counted) = self.plan(key, *level)?;
-        Ok(Asking { nodes: nodes.into_owned(), counted, required })
+        Ok(Asking { nodes: Nodes::from_slice(&nodes), counted, required })
     }
 
     /// Reads without proposing anything; `None` when the replicas do not agree.
@@ -449,7 +446,7 @@ impl Coordinator {
         (place, turn): (&Place, &mut Turn),
     ) -> Round {
         // Reset the report: responses to an earlier ballot do not explain this one.
-        *report = self.report_of(agreement, asking);
+        report.await_answers(&asking.nodes);
         let began = self.world.clock().now();
         if began >= agreement.deadline {
             return Round::Failed(not_its_turn());
@@ -497,7 +494,7 @@ impl Coordinator {
                 if let Some(led) = led.as_ref().filter(|_| has_it(&self.node)) {
                     led.leadership().note_stored(&key, ballot.stamp);
                 }
-                let missed: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !has_it(node)).collect();
+                let missed: Nodes = asking.nodes.iter().copied().filter(|node| !has_it(node)).collect();
                 let awaited = missed.iter().copied().filter(|node| !held.contains_key(node)).collect();
                 let late = LateWrite::missed((missed, awaited), exchange, (key, &row), (agreement.deadline, led));
                 turn.note(expects_another.then_some((row, next)), at);
@@ -559,11 +556,11 @@ fn decide<'w>(
     terms: Terms,
     ballot: Ballot,
     newest: Newest<'_>,
-) -> (Vec<&'w Pending>, Decision) {
+) -> (SmallVec<[&'w Pending; 1]>, Decision) {
     let lent = waiting.iter().filter_map(|pending| Some((&**pending, pending.lend(terms)?)));
-    let (batch, mut proposers): (Vec<&Pending>, Vec<Proposer>) = lent.unzip();
-    let decision = register::decide(&mut Vec::from_iter(&mut proposers), ballot, newest);
-    batch.iter().zip(proposers).for_each(|(pending, proposer)| pending.give_back(proposer));
+    let (batch, mut proposers): (SmallVec<_>, SmallVec<[Proposer; 1]>) = lent.unzip();
+    let decision = register::decide(&mut proposers.iter_mut().collect::<SmallVec<[_; 1]>>(), ballot, newest);
+    batch.iter().zip(proposers).for_each(|(pending, proposer): (&&Pending, _)| pending.give_back(proposer));
     (batch, decision)
 }
 

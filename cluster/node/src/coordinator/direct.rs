@@ -4,7 +4,7 @@
 //! knows what to make of it.
 
 use std::collections::BTreeMap;
-use std::pin::pin;
+use std::pin::{Pin, pin};
 
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World};
@@ -13,7 +13,7 @@ use super::allowance::Allowance;
 use super::{Answer, ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::outcome::Reported;
-use crate::replica::{Origin, serve_replica};
+use crate::replica::{Origin, serve_replica, serve_write};
 use crate::versioning::{ReadRow, Stamp};
 use crate::wire::ReplicaPut;
 
@@ -42,7 +42,7 @@ impl Coordinator {
             .filter(|reply| allowance.suffices(reply) && reply.refused.is_none())
             .map(|reply| reply.row.clone());
         match found.map(|row| row.map(ReadRow::decode).transpose()) {
-            Some(Ok(row)) if self.world.clock().now() <= allowance.deadline => {
+            Some(Ok(row)) if self.world.clock().read_again() <= allowance.deadline => {
                 row.iter().for_each(|row| self.replica.check_returned(key, row, level));
                 let said = Said::Holds(row.as_ref().map(|row| row.row.stamp));
                 Direct::Done(self.answered_alone(row, said, level, started))
@@ -57,7 +57,10 @@ impl Coordinator {
             return Direct::NotAsked;
         }
         let put = ReplicaPut { key: write.key.clone(), row: write.row.clone(), origin: Origin::New.to_wire() };
-        match self.serve_until(ReplicaRequest::Put(put), write.started + write.timeout, 0).await {
+        match self
+            .until(pin!(serve_write(&self.replica, ReplicaRequest::Put(put))), write.started + write.timeout)
+            .await
+        {
             Some(reply) if reply.refused.is_none() && reply.version == Some(write.stamp.into()) => {
                 self.replica.check_written(&write.key, || ReadRow::decode(write.row.clone()).ok(), write.level);
                 Direct::Done(self.answered_alone(write.stamp, Said::Applied, write.level, write.started))
@@ -85,9 +88,17 @@ impl Coordinator {
         deadline: Instant,
         reply_bytes_max: usize,
     ) -> Option<ReplicaReply> {
-        // The timer is allocated only if the replica waits. `select!` would copy a future that is not pinned.
+        self.until(pin!(serve_replica(&self.replica, request, reply_bytes_max)), deadline).await
+    }
+
+    /// `select!` would copy a future that is not pinned.
+    async fn until(
+        &self,
+        serving: Pin<&mut impl Future<Output = ReplicaReply>>,
+        deadline: Instant,
+    ) -> Option<ReplicaReply> {
+        // The timer is allocated only if the replica waits.
         let timer = pin!(async { self.world.clock().sleep_until(deadline).await });
-        let serving = pin!(serve_replica(&self.replica, request, reply_bytes_max));
         tokio::select! {
             biased;
             reply = serving => Some(reply),

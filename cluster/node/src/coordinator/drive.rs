@@ -14,7 +14,7 @@ use super::hedging::Hedge;
 use super::leaderships::Led;
 use super::read::{ReadOperation, ReadStep};
 use super::write::{WriteAnswer, WriteOperation};
-use super::{ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
+use super::{ConsistencyReport, Coordinator, Level, NewWrite, Nodes, Said, Tried};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
@@ -46,9 +46,9 @@ impl LateAnswers {
 pub(crate) struct LateWrite {
     exchange: Exchange,
     /// Replicas not known to have the write.
-    pub(crate) missed: Vec<NodeId>,
+    pub(crate) missed: Nodes,
     /// Those of them that have not responded yet.
-    awaited: Vec<NodeId>,
+    awaited: Nodes,
     pub(crate) key: Bytes,
     pub(crate) row: Bytes,
     /// Whether the write was acknowledged to the client.
@@ -82,7 +82,7 @@ impl LateWrite {
         exchange: Exchange,
         write: &NewWrite,
     ) -> Option<Self> {
-        let missed: Vec<NodeId> = operation.missed_by().collect();
+        let missed: Nodes = operation.missed_by().collect();
         // This includes unknown outcomes: a replica that stored the row keeps it.
         if missed.is_empty() || !operation.is_stored() {
             return None;
@@ -97,7 +97,7 @@ impl LateWrite {
 
     /// The remaining work of a CASPaxos write, given the replicas that missed it and those yet to respond.
     pub(super) fn missed(
-        (missed, awaited): (Vec<NodeId>, Vec<NodeId>),
+        (missed, awaited): (Nodes, Nodes),
         exchange: Exchange,
         (key, row): (Bytes, &ReadRow),
         (deadline, led): (Instant, Option<Arc<Led>>),
@@ -261,7 +261,7 @@ impl Coordinator {
                 }
             };
             // After a process pause, both may be ready. The reply may be stale: its value may since have been deleted and purged.
-            if self.world.clock().now() > read.deadline {
+            if self.world.clock().read_again() > read.deadline {
                 probe("coordinator: a read reply arrives after the deadline");
                 return Err(read.operation.on_deadline());
             }

@@ -15,6 +15,7 @@ mod availability;
 mod caspaxos;
 mod clocks;
 mod congestion;
+mod dead_rows;
 mod direct;
 mod drive;
 mod fail_fast;
@@ -68,6 +69,7 @@ use crate::world::NodeId;
 pub(crate) use agendas::AgendaPage;
 pub use availability::{Demand, Shortfall};
 pub(crate) use caspaxos::Agreement;
+pub(crate) use dead_rows::RUN_ROWS_MIN;
 use direct::Direct;
 pub(crate) use drive::{Late, LateWrite};
 use fail_fast::{Wanted, in_vain};
@@ -85,6 +87,9 @@ pub(crate) use write::join;
 
 /// How long a write waits for the local read of its key's version.
 const LOCAL_READ_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// Some of a key's replicas. The usual numbers need no allocation.
+pub(crate) type Nodes = smallvec::SmallVec<[NodeId; 8]>;
 
 /// The result of an operation's attempt in one epoch.
 pub(crate) struct Tried<T> {
@@ -155,6 +160,7 @@ pub(crate) struct Coordinator {
     proposers: Arc<proposers::Proposers>,
     request_numbers: Arc<RequestNumbers>,
     unpublished: Arc<unpublished::Unpublished>,
+    dead_runs: Arc<dead_rows::DeadRuns>,
     max_clock_offset: Duration,
 }
 
@@ -192,6 +198,7 @@ impl Coordinator {
             proposers: Arc::default(),
             request_numbers,
             unpublished: Arc::default(),
+            dead_runs: Arc::default(),
             max_clock_offset,
         }
     }
@@ -351,7 +358,7 @@ impl Coordinator {
         if !replicas.contains(&self.node) {
             return None;
         }
-        self.without_stalling(self.replica.get(key)).await?.ok()?.map(|read| read.row.stamp)
+        self.without_stalling(self.replica.stamp_of(key)).await?.ok()?
     }
 
     /// Runs a read of the own replica; `None` if the disk stalls. It needs no timer if the read is cached.

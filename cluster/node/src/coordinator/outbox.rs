@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use stormglass_model::versioning::digests::{KnownValues, elide};
-use stormglass_world::{Clock, Delivery, Instant, Lane, Tasks, World, linger, probe};
+use stormglass_world::{Clock, Delivery, Instant, Lane, World, linger, probe};
 
 use crate::Feature;
 use crate::message::{BATCH_WRITES_MAX, Claim, Digests, Header, Message, ReplicaRequest};
@@ -72,16 +72,28 @@ impl Outbox {
         if to.is_empty() || self.replica.epochs().lineage().divergence().is_some() {
             return;
         }
-        if request.is_batchable() && self.replica.placement().supports(Feature::ReplicaBatches) {
+        if self.shares_frame(request) {
             return self.enqueue(number, to, request, deadline);
         }
         let destination = Destination { number, deadline, reply_bytes_max };
         match self.own_read(to, request) {
             Some(own_read) => {
                 let sending = self.clone().send_after(own_read, destination, to.to_vec(), request.clone());
-                drop(self.replica.world().tasks().spawn("a read of large rows", sending));
+                self.replica.world().spawn_request("a read of large rows", sending);
             }
             None => self.send_now(destination, to, request, None),
+        }
+    }
+
+    fn shares_frame(&self, request: &ReplicaRequest) -> bool {
+        let placement = self.replica.placement();
+        match request {
+            // Every first write of a key under a partition promise begins with such a read.
+            ReplicaRequest::Claim(Claim { is_first: false, .. }) => {
+                placement.supports(Feature::BatchedClaims)
+                    && !self.replica.flow().row_sizes.are_large(placement.keyspace())
+            }
+            _ => request.is_batchable() && placement.supports(Feature::ReplicaBatches),
         }
     }
 
@@ -197,7 +209,9 @@ impl Outbox {
             reply_bytes_max: reply_bytes_max as u32,
             ..self.header(number, request.is_write())
         };
-        let mut frame = None;
+        // The first clone of a frame allocates.
+        let is_shared = to.iter().filter(|node| **node != self.node).count() > 1;
+        let mut shared = None;
         let is_reordered = self.replica.world().buggify().fires("replicas are asked in another order");
         let first = if is_reordered { to.len() / 2 } else { 0 };
         for node in to[first..].iter().chain(&to[..first]) {
@@ -210,7 +224,8 @@ impl Outbox {
                     }
                     None => Message::Replica(request.clone()).encode(header()),
                 };
-                self.transmit(*node, frame.get_or_insert_with(encode), request.lane(), lifetime);
+                let frame = if is_shared { shared.get_or_insert_with(encode).clone() } else { encode() };
+                self.transmit(*node, frame, request.lane(), lifetime);
             }
         }
     }
@@ -227,12 +242,12 @@ impl Outbox {
         Header { mark, ..header.with_sender(self.replica.epochs().lineage().sender_state()) }
     }
 
-    fn transmit(&self, node: NodeId, frame: &Bytes, lane: Lane, lifetime: Duration) {
+    fn transmit(&self, node: NodeId, frame: Bytes, lane: Lane, lifetime: Duration) {
         let world = self.replica.world();
-        world.network().send_with(Peer::Node(node), frame.clone(), Delivery::expiring(lane, lifetime));
         if world.buggify().fires("a replica is asked twice") {
             world.network().send_with(Peer::Node(node), frame.clone(), Delivery::expiring(lane, lifetime));
         }
+        world.network().send_with(Peer::Node(node), frame, Delivery::expiring(lane, lifetime));
     }
 
     fn start_own_part(self: &Arc<Self>, number: u64, request: ReplicaRequest, reply_bytes_max: usize) {
@@ -243,8 +258,12 @@ impl Outbox {
             let reply = serve_replica(&outbox.replica, request, reply_bytes_max).await;
             outbox.exchanges.deliver(number, outbox.node, reply);
         };
-        let tasks = self.replica.world().tasks();
-        if is_brief { tasks.spawn_eager("own replica", own_part) } else { drop(tasks.spawn("own replica", own_part)) }
+        let world = self.replica.world();
+        if is_brief {
+            world.spawn_brief_request("own replica", own_part)
+        } else {
+            world.spawn_request("own replica", own_part)
+        }
     }
 
     fn enqueue(self: &Arc<Self>, number: u64, to: &[NodeId], request: &ReplicaRequest, deadline: Instant) {
@@ -254,7 +273,7 @@ impl Outbox {
         to.iter().for_each(|node| waiting.by_replica.entry(*node).or_default().push((number, request.clone())));
         drop(waiting);
         if is_first {
-            drop(self.replica.world().tasks().spawn("replica writes", self.clone().flush()));
+            self.replica.world().spawn_request("replica writes", self.clone().flush());
         }
     }
 
@@ -270,14 +289,14 @@ impl Outbox {
         for (node, mut writes) in waiting.by_replica {
             while !writes.is_empty() {
                 let rest = writes.split_off(writes.len().min(BATCH_WRITES_MAX));
-                self.transmit(node, &self.frame(std::mem::replace(&mut writes, rest)), Lane::Request, lifetime);
+                self.transmit(node, self.frame(std::mem::replace(&mut writes, rest)), Lane::Request, lifetime);
             }
         }
         let Some(mut own) = own else { return };
         linger(world, "a node does its own part late").await;
         while own.len() > BATCH_WRITES_MAX {
             let rest = own.split_off(BATCH_WRITES_MAX);
-            drop(world.tasks().spawn("own replica", self.clone().serve_own(std::mem::replace(&mut own, rest))));
+            world.spawn_request("own replica", self.clone().serve_own(std::mem::replace(&mut own, rest)));
         }
         self.clone().serve_own(own).await;
     }

@@ -36,7 +36,7 @@ impl Coordinator {
         (asking, required): (&Asking, usize),
         report: &mut ConsistencyReport,
     ) -> Result<Votes<'_>, Round> {
-        *report = self.report_of(agreement, asking);
+        report.await_answers(&asking.nodes);
         let clock = self.world.clock();
         let mut votes = Votes::ask(self, (asking, required), ask, agreement, None);
         let asked = votes.began;
@@ -122,7 +122,7 @@ impl Coordinator {
         };
         votes.hedge.iter_mut().for_each(|hedge| self.note_answer(hedge, from));
         // After a process pause, the reply may be stale.
-        if clock.now() > agreement.deadline {
+        if clock.read_again() > agreement.deadline {
             return Ok(false);
         }
         self.watch_clock(from, &reply, agreement.started);

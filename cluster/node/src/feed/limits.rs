@@ -106,14 +106,15 @@ impl FeedLimits {
     async fn check(&mut self, keyspace: u32, feed: Feed, now: Instant, wake: &mut Instant) {
         let Some((store, retention)) = feed.store.zip(feed.retention()) else { return };
         let limits = ShardLimits { retention_micros: feed.retention_micros, max_bytes: None };
-        if is_due(&mut self.retained, keyspace, (retention / 4).min(RETENTION_INTERVAL_MAX), now, wake)
-            && let Some(coordinator) = self.context.coordinator_for(keyspace)
-        {
+        let Some(coordinator) = self.context.coordinator_for(keyspace) else {
+            *wake = now;
+            return;
+        };
+        if is_due(&mut self.retained, keyspace, (retention / 4).min(RETENTION_INTERVAL_MAX), now, wake) {
             Box::pin(self.apply_retention(&coordinator, store, limits)).await;
         }
         if let Some(max_bytes) = feed.max_bytes
             && is_due(&mut self.measured, keyspace, SIZE_INTERVAL, now, wake)
-            && let Some(coordinator) = self.context.coordinator_for(keyspace)
         {
             Box::pin(self.apply_size_limit(&coordinator, store, limits, max_bytes)).await;
         }

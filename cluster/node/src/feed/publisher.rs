@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_world::{Limit, Tasks, World, probe};
+use stormglass_world::{Limit, probe};
 use tokio::sync::Semaphore;
 
 use super::publish::publish;
@@ -37,13 +37,13 @@ impl Worker for Publisher {
         for shard in coordinator.waiting_shards() {
             let Ok(permit) = self.tasks.clone().acquire_owned().await else { return Next::Stop };
             let (context, mut backlog) = (self.context.clone(), coordinator.begin_publishing(shard));
-            drop(self.context.world.tasks().spawn("a feed shard", async move {
+            self.context.world.spawn_request("a feed shard", async move {
                 if publish(&context, shard, &mut backlog).await.is_err() {
                     probe("feed: publishing fails");
                 }
                 context.coordinator().end_publishing(shard, backlog.trimmed);
                 drop(permit);
-            }));
+            });
         }
         Next::Sleep(Duration::from_millis(PAUSE_MILLIS.get()))
     }

@@ -9,6 +9,7 @@ use super::store::{head, segment};
 use super::{HEAD_BYTES, Head, Location, position};
 use crate::context::{End, NodeContext};
 use crate::internal_keys;
+use crate::metrics::Metrics;
 use crate::outcome::Error;
 use crate::replication::Store;
 use crate::rpc::together;
@@ -55,6 +56,7 @@ impl RunReader<'_> {
             && self.has_own_head(shard, end).await
         {
             probe("feed: a reader relies on another's read of a head");
+            Metrics::add(&self.context.flow.counters.feed_polls_shared, 1);
             return Ok(Some(Run { changes: Vec::new(), next: from, is_at_end: true }));
         }
         let (head, version) = head(&self.feed, shard).await?;

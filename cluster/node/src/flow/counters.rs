@@ -14,6 +14,8 @@ pub(crate) struct Counters {
     pub(crate) elided_bytes: AtomicU64,
     pub(crate) feed_segments_evicted: AtomicU64,
     pub(crate) feed_retention_failures: AtomicU64,
+    pub(crate) tombstones_skipped: AtomicU64,
+    pub(crate) feed_polls_shared: AtomicU64,
     logged_evicted: AtomicU64,
     logged_retention_failures: AtomicU64,
     logged_shed: AtomicU64,
@@ -60,6 +62,16 @@ impl Counters {
                 "feed_retention_failures",
                 "Failed attempts to remove the old segments of a feed shard.",
                 self.feed_retention_failures.load(Relaxed),
+            ),
+            (
+                "tombstones_skipped",
+                "Tombstones that scans passed by their digest, without comparing them.",
+                self.tombstones_skipped.load(Relaxed),
+            ),
+            (
+                "feed_polls_shared",
+                "Polls of an idle feed shard that another reader's poll answered.",
+                self.feed_polls_shared.load(Relaxed),
             ),
             ("frames_dropped", "Frames that expired in a send queue, or did not fit.", frames_dropped),
         ]

@@ -13,10 +13,10 @@
 
 use bytes::Bytes;
 use engine::world::{Clock, World, probe};
-use engine::{Batch, Entry, Expected, Snapshot};
+use engine::{Batch, Entry, Expected, Sequence, Snapshot};
 
 use super::promises::{partition_promise_key, promise_key, read, write};
-use super::{Refusal, Replica};
+use super::{InlineKey, Refusal, Replica};
 use crate::register::{Acceptor, Ballot, Promise, Refused, Vote};
 use crate::replica_set::Request;
 use crate::versioning::{ReadRow, Stamp};
@@ -31,13 +31,14 @@ struct Found {
     row_at: Expected,
     promise_at: Expected,
     partition_at: Expected,
+    read_at: Sequence,
 }
 
 /// The engine keys of a key's row and promise, and of its partition's promise.
 struct Keys {
-    row: Bytes,
-    promise: Bytes,
-    partition: Bytes,
+    row: InlineKey,
+    promise: InlineKey,
+    partition: InlineKey,
 }
 
 /// What a partition's proposer needs from its own replica.
@@ -56,12 +57,17 @@ impl Found {
     /// Makes a batch depend on all that was read.
     fn guard(&self, batch: Batch, keys: &Keys) -> Batch {
         let batch = batch.require(&keys.row, self.row_at).require(&keys.promise, self.promise_at);
-        batch.require(&keys.partition, self.partition_at)
+        batch.require(&keys.partition, self.partition_at).as_read_at(self.read_at)
     }
 }
 
 fn at(entry: Option<&Entry>) -> Expected {
     entry.map_or(Expected::Absent, |entry| Expected::At(entry.sequence))
+}
+
+fn promise_of(entry: Result<Option<Entry>, engine::Error>) -> Result<(Option<Promise>, Expected), Refusal> {
+    let entry = entry.map_err(|error| Refusal::of_read(&error))?;
+    Ok((entry.as_ref().map(read).transpose()?, at(entry.as_ref())))
 }
 
 impl Replica {
@@ -257,13 +263,13 @@ impl Replica {
         }
     }
 
-    /// Reads the row and the promises from one snapshot.
+    /// Reads the row and the promises at one sequence.
     async fn find(&self, keys: &Keys) -> Result<Found, Refusal> {
-        let snapshot = self.db.snapshot();
+        let reader = self.db.reader();
         self.dropped.check(self.placement.keyspace())?;
-        let (promised, promise_at) = self.read_promise(&keys.promise, &snapshot).await?;
-        let (partition, partition_at) = self.read_promise(&keys.partition, &snapshot).await?;
-        let row = self.db.get_at(&keys.row, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
+        let (promised, promise_at) = promise_of(reader.get(&keys.promise).await)?;
+        let (partition, partition_at) = promise_of(reader.get(&keys.partition).await)?;
+        let row = reader.get(&keys.row).await.map_err(|error| Refusal::of_read(&error))?;
         let row_at = at(row.as_ref());
         let row = row.map(|entry| self.decode(entry.value)).transpose()?;
         let of_key = Acceptor { promised, held: row.as_ref().map(Ballot::of) };
@@ -274,12 +280,8 @@ impl Replica {
             row_at,
             promise_at,
             partition_at,
+            read_at: reader.sequence(),
         })
-    }
-
-    async fn read_promise(&self, key: &[u8], snapshot: &Snapshot) -> Result<(Option<Promise>, Expected), Refusal> {
-        let entry = self.db.get_at(key, snapshot).await.map_err(|error| Refusal::of_read(&error))?;
-        Ok((entry.as_ref().map(read).transpose()?, at(entry.as_ref())))
     }
 
     /// Whether a row counted as this replica's vote at `snapshot`. A non-linearizable row always does. A row from an older epoch never
@@ -293,7 +295,7 @@ impl Replica {
         }
         let promise_key = promise_key(self.placement.keyspace(), self.placement.partition_of(key), key);
         // The partition's promise changes no vote until it has been written down for the key.
-        let (promised, _) = self.read_promise(&promise_key, snapshot).await?;
+        let (promised, _) = promise_of(self.db.get_at(&promise_key, snapshot).await)?;
         Ok(Acceptor { promised, held: Some(Ballot::of(row)) }.votes(self.placement.ballot_epoch()))
     }
 

@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use bytes::Bytes;
 use tokio::sync::Notify;
 use tokio::sync::futures::OwnedNotified;
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;
@@ -21,9 +21,9 @@ use crate::versioning::Stamp;
 /// Partitions share this many locks.
 const STRIPES: usize = 16;
 
-/// The keys with writes in progress, by engine key.
+/// The keys with writes in progress, by the hash of their engine key. Two with the same hash only take turns.
 #[derive(Default)]
-pub(super) struct Contention([Mutex<BTreeMap<Bytes, Writes>>; STRIPES]);
+pub(super) struct Contention([Mutex<BTreeMap<u64, Writes>>; STRIPES]);
 
 #[derive(Default)]
 struct Writes {
@@ -36,8 +36,8 @@ struct Writes {
 
 /// One write. Dropping it lets the next one try.
 pub(super) struct Contender<'c> {
-    stripe: &'c Mutex<BTreeMap<Bytes, Writes>>,
-    key: &'c Bytes,
+    stripe: &'c Mutex<BTreeMap<u64, Writes>>,
+    key_hash: u64,
     stamp: Stamp,
     role: Role,
 }
@@ -50,8 +50,13 @@ enum Role {
 }
 
 impl Contention {
-    pub(super) fn contender<'c>(&'c self, partition: PartitionId, key: &'c Bytes, stamp: Stamp) -> Contender<'c> {
-        Contender { stripe: &self.0[usize::from(partition.0) % STRIPES], key, stamp, role: Role::Reading }
+    pub(super) fn contender(&self, partition: PartitionId, key: &[u8], stamp: Stamp) -> Contender<'_> {
+        Contender {
+            stripe: &self.0[usize::from(partition.0) % STRIPES],
+            key_hash: xxh3_64(key),
+            stamp,
+            role: Role::Reading,
+        }
     }
 }
 
@@ -71,7 +76,7 @@ impl Writes {
 }
 
 impl<'c> Contender<'c> {
-    fn lock(&self) -> MutexGuard<'c, BTreeMap<Bytes, Writes>> {
+    fn lock(&self) -> MutexGuard<'c, BTreeMap<u64, Writes>> {
         self.stripe.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -81,7 +86,7 @@ impl<'c> Contender<'c> {
             return Ok(());
         }
         let mut keys = self.lock();
-        let writes = keys.entry(self.key.clone()).or_default();
+        let writes = keys.entry(self.key_hash).or_default();
         if writes.is_writing || writes.has_newer_than(self.stamp) {
             if self.role == Role::Reading {
                 *writes.waiting.entry(self.stamp).or_default() += 1;
@@ -104,7 +109,7 @@ impl Drop for Contender<'_> {
             return;
         }
         let mut keys = self.lock();
-        let Some(writes) = keys.get_mut(self.key) else { return };
+        let Some(writes) = keys.get_mut(&self.key_hash) else { return };
         let has_held_up_others = if self.role == Role::Writing {
             writes.is_writing = false;
             true
@@ -113,7 +118,7 @@ impl Drop for Contender<'_> {
             !writes.is_writing && !writes.has_newer_than(self.stamp)
         };
         if !writes.is_writing && writes.waiting.is_empty() {
-            keys.remove(self.key);
+            keys.remove(&self.key_hash);
         } else if let Some(ended) = writes.ended.as_ref().filter(|_| has_held_up_others) {
             ended.notify_waiters();
         }
@@ -135,7 +140,7 @@ mod tests {
     #[test]
     fn the_newest_waiting_write_goes_next_and_passes_the_turn_on_if_it_gives_up() {
         let contention = Contention::default();
-        let key = Bytes::from("key");
+        let key = bytes::Bytes::from("key");
         let [mut first, mut older, mut newer] =
             [5, 6, 7].map(|time| contention.contender(PartitionId(0), &key, Stamp { time, node: NodeId(1) }));
         assert!(first.take_turn().is_ok());

@@ -10,6 +10,7 @@
 use std::ops::Bound;
 
 use bytes::{BufMut, Bytes};
+use smallvec::SmallVec;
 
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 
@@ -29,6 +30,18 @@ pub(crate) fn engine_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> B
     bytes.put_u16(partition.0);
     bytes.put_slice(key);
     bytes.into()
+}
+
+/// An engine key for one read or write. Most need no allocation.
+pub(super) type InlineKey = SmallVec<[u8; 64]>;
+
+/// Like [`engine_key`].
+pub(super) fn inline_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> InlineKey {
+    let mut bytes = InlineKey::with_capacity(PREFIX_BYTES + key.len());
+    for part in [&keyspace.to_be_bytes()[..], &partition.0.to_be_bytes(), key] {
+        bytes.extend_from_slice(part);
+    }
+    bytes
 }
 
 /// The engine key range of a partition's user keys from `from` (inclusive) to `until` (exclusive; empty for no end).

@@ -32,7 +32,9 @@ mod promises;
 pub(crate) mod rebuild;
 mod reserve;
 mod scan;
+mod scan_gaps;
 mod serve;
+mod skipped;
 mod streaming;
 #[cfg(test)]
 mod tests;
@@ -47,7 +49,7 @@ use std::sync::atomic::{self, AtomicBool, AtomicU64};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::{Batch, Db, Expected};
+use engine::{Batch, Db, Entry, Expected, Sequence};
 use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, WallTime, World, probe};
 
 use crate::Feature;
@@ -77,11 +79,13 @@ pub(crate) use indexes::{
 pub use invariants::{expect_durable_votes, watch_rows};
 pub(crate) use inventory::range_of;
 pub use keys::readable_key;
+use keys::{InlineKey, inline_key};
 pub(crate) use keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, engine_key, keys_of};
 pub(crate) use owner::{OF_GROUP, is_of_group, store_system_record, system_key};
 pub(crate) use promises::{forget_promises, forget_promises_of_keyspace};
 pub(crate) use scan::{PAGE_BYTES, ReplicaPage};
-pub(crate) use serve::{is_point_read, outdated, serve_batch, serve_replica};
+pub(crate) use serve::{is_point_read, outdated, serve_batch, serve_replica, serve_write};
+pub(crate) use skipped::row_digest;
 pub(crate) use time::NodeTime;
 pub(crate) use watermarks::{GcWatermarks, LoadError};
 
@@ -202,6 +206,8 @@ pub(crate) struct Parts {
     failures: Arc<Failures>,
     load: Load,
     contention: Arc<Contention>,
+    scan_gaps: Arc<scan_gaps::Gaps>,
+    skipped: Arc<skipped::Digests>,
     flow: Arc<Flow>,
     watermarks: Arc<GcWatermarks>,
     time: Arc<NodeTime>,
@@ -246,6 +252,8 @@ impl Replica {
             failures: Arc::default(),
             load: Load::new(metrics.clone()),
             contention: Arc::default(),
+            scan_gaps: Arc::default(),
+            skipped: Arc::default(),
             flow: Arc::default(),
             watermarks: Arc::new(watermarks),
             time: Arc::new(time),
@@ -331,7 +339,7 @@ impl Replica {
     /// Call after a write. Without syncs for every write, [`Self::sync_relaxed_writes`] advances the mark instead.
     fn note_written(&self) {
         if self.life == 0 {
-            self.acknowledged.raise(self.db.snapshot().sequence().0);
+            self.acknowledged.raise(self.db.sequence().0);
         }
     }
 
@@ -383,7 +391,7 @@ impl Replica {
         if self.life == 0 {
             return Ok(());
         }
-        let written = self.db.snapshot().sequence();
+        let written = self.db.sequence();
         // The caller's write is in the log already, even if the engine refuses the sync.
         self.db.sync().await.map_err(|error| Refusal { may_have_applied: true, ..Refusal::of_write(&error) })?;
         self.acknowledged.raise(written.0);
@@ -420,7 +428,7 @@ impl Replica {
         let mut taken = None;
         let mut contender = self.contention.contender(of.1, &engine_key, stamp);
         loop {
-            let entry = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
+            let (entry, read_at) = self.read_for_write(&engine_key).await?;
             let held = entry.as_ref().map(|entry| self.decode(entry.value.clone())).transpose()?;
             let merged = match &held {
                 Some(held) if held.siblings.is_some() => merge(Some(held), &incoming, self.watermarks.of(of).closed),
@@ -464,7 +472,7 @@ impl Replica {
                     taken = Some(self.load.take(stamp, self.world.clock().now())?);
                 }
             }
-            let batch = Batch::new().put(engine_key.clone(), &new.stored).require(engine_key.clone(), expected);
+            let batch = Batch::new().put(&engine_key, &new.stored).require(&engine_key, expected).as_read_at(read_at);
             let batch = self.with_entries(batch, key, held.as_ref(), Some(new)).await?;
             let batch = if new.row.value.is_none() { batch.as_deletion() } else { batch };
             match self.db.write(batch).await {
@@ -487,6 +495,22 @@ impl Replica {
         }
     }
 
+    async fn read_for_write(&self, engine_key: &[u8]) -> Result<(Option<Entry>, Sequence), Refusal> {
+        let reader = self.db.reader();
+        Ok((reader.get(engine_key).await.map_err(|error| Refusal::of_read(&error))?, reader.sequence()))
+    }
+
+    /// The stamp of a key's row, which a new write must exceed.
+    pub(crate) async fn stamp_of(&self, key: &[u8]) -> Result<Option<Stamp>, Refusal> {
+        let (entry, _) = self.read_for_write(&self.own_key(key, Request::Confirm)?).await?;
+        entry.map(|entry| Ok(self.decode(entry.value)?.row.stamp)).transpose()
+    }
+
+    /// Whether this node is a serving replica of the partition.
+    fn holds(&self, partition: PartitionId) -> bool {
+        self.placement.replicas(partition).contains(&self.node)
+    }
+
     /// Whether a stamp is more than `max_clock_offset` ahead of this node's clock.
     pub(crate) fn is_too_far_ahead(&self, stamp: Stamp) -> bool {
         HybridClock::too_far_ahead(stamp, self.guarded_time(), self.max_clock_offset)
@@ -507,11 +531,11 @@ impl Replica {
     }
 
     /// The engine key of a user key. Fails if this disk may not serve the request.
-    fn own_key(&self, key: &[u8], request: Request) -> Result<Bytes, Refusal> {
+    fn own_key(&self, key: &[u8], request: Request) -> Result<InlineKey, Refusal> {
         crate::limits::check_key(key).map_err(|error| Refusal::definite(error.to_string()))?;
         let partition = self.placement.partition_of(key);
         self.admit(partition, request)?;
-        Ok(engine_key(self.placement.keyspace(), partition, key))
+        Ok(inline_key(self.placement.keyspace(), partition, key))
     }
 
     /// Rejects requests that this disk may not serve. The caller has checked that the epoch is current and persisted.

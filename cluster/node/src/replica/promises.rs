@@ -17,7 +17,7 @@ use bytes::Bytes;
 use engine::world::{Limit, probe};
 use engine::{Batch, Entry, Expected, ScanLimits};
 
-use super::{PREFIX_BYTES, Refusal, Replica, engine_key, keys_of};
+use super::{InlineKey, PREFIX_BYTES, Refusal, Replica, engine_key, inline_key, keys_of};
 use crate::register::{Ballot, Promise};
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;
@@ -33,12 +33,12 @@ const PAGE_PROMISES: Limit<usize> = Limit::new("promises in a page", 1_000, 1);
 const PAGE_BYTES: usize = 1 << 20;
 
 /// The engine key of a key's promise.
-pub(super) fn promise_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> Bytes {
-    engine_key(keyspace | BESIDE, partition, key)
+pub(super) fn promise_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> InlineKey {
+    inline_key(keyspace | BESIDE, partition, key)
 }
 
 /// The engine key of a partition's promise. No user key is empty.
-pub(super) fn partition_promise_key(keyspace: u32, partition: PartitionId) -> Bytes {
+pub(super) fn partition_promise_key(keyspace: u32, partition: PartitionId) -> InlineKey {
     promise_key(keyspace, partition, &[])
 }
 

@@ -3,22 +3,29 @@
 //! The epoch is checked before and after the work; see `epochs.rs`.
 
 use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::{Mutex, PoisonError};
 use std::task::Poll;
 
 use bytes::Bytes;
 use engine::world::{Clock, World};
+use futures_util::future::join_all;
+use smallvec::SmallVec;
 
 use super::admission::DEFERRAL;
 use super::merkle_tree::Missing;
 use super::{Origin, PAGE_BYTES, Refusal, Replica, ReplicaPage};
-use crate::message::{Claim, ReplicaReply, ReplicaRequest};
+use crate::message::{Claim, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::register::{Refused, Vote};
 use crate::versioning::{Readings, Stamp};
 use crate::wire::{
-    ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaRow, ReplicaUpdate, ReplicaVote,
-    ReplicaVoted,
+    ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaPut, ReplicaRow, ReplicaUpdate,
+    ReplicaVote, ReplicaVoted,
 };
+
+/// `join_all` keeps up to this many futures in one allocation, and polls them in order.
+const JOINED_MAX: usize = 30;
 
 /// A replica's reply to a request from an older epoch.
 pub(crate) fn outdated(asked: u64, own: u64) -> ReplicaReply {
@@ -36,8 +43,33 @@ pub(crate) fn is_point_read(request: &ReplicaRequest) -> bool {
 ///
 /// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
 /// Rows above `reply_bytes_max` are answered with their size, unless that is 0.
-pub(crate) async fn serve_replica(replica: &Replica, request: ReplicaRequest, reply_bytes_max: usize) -> ReplicaReply {
+pub(crate) fn serve_replica(
+    replica: &Replica,
+    request: ReplicaRequest,
+    reply_bytes_max: usize,
+) -> impl Future<Output = ReplicaReply> {
     let reply_bytes_max = if reply_bytes_max == 0 { usize::MAX } else { reply_bytes_max };
+    serve(replica, request, reply_bytes_max, move |request| answer_replica(replica, request, reply_bytes_max))
+}
+
+/// The same for a request that is probably a put or a vote. Its future is larger, and allocates none for those.
+pub(crate) fn serve_write(replica: &Replica, request: ReplicaRequest) -> impl Future<Output = ReplicaReply> {
+    serve(replica, request, usize::MAX, move |request| async move {
+        match request {
+            ReplicaRequest::Put(put) => answer_put(replica, put).await,
+            ReplicaRequest::Vote(vote) => answer_vote(replica, vote).await,
+            ReplicaRequest::Claim(claim) => answer_claim(replica, claim).await,
+            other => Box::pin(answer_replica(replica, other, usize::MAX)).await,
+        }
+    })
+}
+
+async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
+    replica: &Replica,
+    request: ReplicaRequest,
+    reply_bytes_max: usize,
+    answer_with: impl Fn(ReplicaRequest) -> F,
+) -> ReplicaReply {
     let own = replica.placement().epoch();
     let serving = replica.begin_check(&request);
     let mut answer = Ok(ReplicaReply::default());
@@ -52,7 +84,7 @@ pub(crate) async fn serve_replica(replica: &Replica, request: ReplicaRequest, re
             _ => 0,
         };
         answer = match (replica.load().hold(&replica.flow().budgets.replica, held), replica.enter().await) {
-            (Ok(_held), Ok(())) => answer_once_admitted(replica, request, reply_bytes_max).await,
+            (Ok(_held), Ok(())) => answer_once_admitted(replica, request, answer_with).await,
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
         let read = answer.as_ref().map_or(0, |reply| reply.row_bytes() / reply.rows.len().max(1));
@@ -89,7 +121,8 @@ fn size_only(reply: &ReplicaReply) -> ReplicaReply {
     ReplicaReply { refused: Some(refusal), needed_bytes: needed as u32, ..Default::default() }
 }
 
-/// Serves concurrent writes in one task and one group commit. `reply` gets those that have finished together.
+/// Serves concurrent writes in one task and one group commit, with one reading of the clock and one allocation for their state. `reply`
+/// gets those that have finished together.
 ///
 /// Each remains an atomic batch of its own in the engine. In a shared one, a conflict on a hot key would cost all others a second sync.
 pub(crate) async fn serve_batch(
@@ -97,19 +130,24 @@ pub(crate) async fn serve_batch(
     writes: Vec<(u64, ReplicaRequest)>,
     mut reply: impl FnMut(Vec<(u64, ReplicaReply)>),
 ) {
-    let serve = |(number, write)| (number, Box::pin(serve_replica(replica, write, 0)));
-    let mut pending: Vec<_> = writes.into_iter().map(serve).collect();
+    let count = writes.len();
+    let finished = &Mutex::new(Vec::new());
+    let lock = || finished.lock().unwrap_or_else(PoisonError::into_inner);
+    let serve = |(number, write)| async move {
+        let served = serve_write(replica, write).await;
+        let mut finished = lock();
+        let missing = count - finished.len();
+        finished.reserve_exact(missing);
+        finished.push((number, served));
+    };
+    let mut writes = writes.into_iter();
+    let mut pending = SmallVec::<[_; 3]>::new();
+    while writes.len() > 0 {
+        pending.push(join_all(writes.by_ref().take(JOINED_MAX).map(serve)));
+    }
     poll_fn(|context| {
-        let mut replies = Vec::new();
-        replica.db().in_one_commit(|| {
-            pending.retain_mut(|(number, serving)| match serving.as_mut().poll(context) {
-                Poll::Ready(served) => {
-                    replies.push((*number, served));
-                    false
-                }
-                Poll::Pending => true,
-            });
-        });
+        replica.db().in_one_commit(|| pending.retain(|some| Pin::new(some).poll(context).is_pending()));
+        let replies = std::mem::take(&mut *lock());
         if !replies.is_empty() {
             reply(replies);
         }
@@ -119,10 +157,10 @@ pub(crate) async fn serve_batch(
 }
 
 /// Repeats a write for as long as admission control defers it. A deferred write has changed nothing, and all its checks run again.
-async fn answer_once_admitted(
+async fn answer_once_admitted<F: Future<Output = Result<ReplicaReply, Refusal>>>(
     replica: &Replica,
     request: ReplicaRequest,
-    reply_bytes_max: usize,
+    answer_with: impl Fn(ReplicaRequest) -> F,
 ) -> Result<ReplicaReply, Refusal> {
     let may_be_deferred =
         matches!(request, ReplicaRequest::Put(_) | ReplicaRequest::Update(_) | ReplicaRequest::Vote(_));
@@ -130,7 +168,7 @@ async fn answer_once_admitted(
     let mut attempt = request;
     loop {
         let repetition = may_be_deferred.then(|| attempt.clone());
-        match (answer_replica(replica, attempt, reply_bytes_max).await, repetition) {
+        match (answer_with(attempt).await, repetition) {
             (Err(refusal), Some(repetition)) if refusal.is_deferral => {
                 clock.sleep_until(clock.now() + DEFERRAL).await;
                 if replica.newer_epoch().is_some() {
@@ -152,40 +190,19 @@ async fn answer_replica(
         ReplicaRequest::Get(get) => {
             replica.get(&get.key).await.map(|row| ReplicaReply { row: row.map(|row| row.stored), ..Default::default() })
         }
-        ReplicaRequest::Put(put) => {
-            let stored = match Origin::from_wire(put.origin) {
-                Ok(origin) => Box::pin(replica.put(&put.key, put.row, origin)).await,
-                Err(refusal) => Err(refusal),
-            };
-            let stored = match stored {
-                Ok(stamp) if replica.model().has_covering_tombstones() => {
-                    Box::pin(replica.beaten(&put.key, stamp)).await
-                }
-                stored => stored,
-            };
-            stored.map(|stamp| ReplicaReply { version: Some(stamp.into()), ..Default::default() })
-        }
+        ReplicaRequest::Put(put) => Box::pin(answer_put(replica, put)).await,
         ReplicaRequest::Update(update) => {
             let ReplicaUpdate { key, knowing, value, time } = update;
             let row = Box::pin(replica.update(&key, knowing, value, time)).await?;
             Ok(ReplicaReply { row: Some(row), ..Default::default() })
         }
         ReplicaRequest::Vote(vote) => Box::pin(answer_vote(replica, vote)).await,
-        ReplicaRequest::Claim(Claim { key, promise, is_first }) => {
-            let promise = promise.and_then(|promise| Stamp::try_from(promise).ok()).ok_or_else(no_ballot)?;
-            Ok(Box::pin(replica.claim(&key, promise, is_first)).await?.map_or_else(preempted, holds))
-        }
+        ReplicaRequest::Claim(claim) => Box::pin(answer_claim(replica, claim)).await,
         ReplicaRequest::Probe | ReplicaRequest::Inquiry(_) => {
             replica.takes_writes().and_then(|()| replica.answers_reads()).map(|()| ReplicaReply::default())
         }
         // Boxed to keep the future of every read small.
-        ReplicaRequest::Scan(scan) => {
-            let page = match &scan.index {
-                Some(range) => Box::pin(replica.scan_index(range, &scan, reply_bytes_max)).await,
-                None => Box::pin(replica.scan(&scan, reply_bytes_max)).await,
-            };
-            page.map(page_reply)
-        }
+        ReplicaRequest::Scan(scan) => Box::pin(answer_scan(replica, scan, reply_bytes_max)).await,
         ReplicaRequest::Inventory { from } => Box::pin(replica.inventory(from)).await.map(page_reply),
         ReplicaRequest::Fill(fill) => {
             let (page, closed) = Box::pin(replica.page_of(fill.partition, &fill.from)).await?;
@@ -199,6 +216,27 @@ async fn answer_replica(
         | ReplicaRequest::Settle(_)
         | ReplicaRequest::Hints(_) => Box::pin(answer_repair(replica, request)).await,
     }
+}
+
+async fn answer_put(replica: &Replica, put: ReplicaPut) -> Result<ReplicaReply, Refusal> {
+    let mut stamp = replica.put(&put.key, put.row, Origin::from_wire(put.origin)?).await?;
+    if replica.model().has_covering_tombstones() {
+        stamp = Box::pin(replica.beaten(&put.key, stamp)).await?;
+    }
+    Ok(ReplicaReply { version: Some(stamp.into()), ..Default::default() })
+}
+
+async fn answer_claim(replica: &Replica, Claim { key, promise, is_first }: Claim) -> Result<ReplicaReply, Refusal> {
+    let promise = promise.and_then(|promise| Stamp::try_from(promise).ok()).ok_or_else(no_ballot)?;
+    Ok(replica.claim(&key, promise, is_first).await?.map_or_else(preempted, holds))
+}
+
+async fn answer_scan(replica: &Replica, scan: ScanRequest, reply_bytes_max: usize) -> Result<ReplicaReply, Refusal> {
+    let page = match &scan.index {
+        Some(range) => replica.scan_index(range, &scan, reply_bytes_max).await?,
+        None => replica.scan(&scan, reply_bytes_max).await?,
+    };
+    Ok(ReplicaReply { skipped_digest: replica.digest_skipped(&scan).await?, ..page_reply(page) })
 }
 
 fn page_reply(page: ReplicaPage) -> ReplicaReply {

@@ -12,7 +12,7 @@ use engine::world::{World, linger, probe};
 use engine::{Batch, Expected, ScanLimits, Sequence};
 
 use super::scan::ReplicaPage;
-use super::{PREFIX_BYTES, Refusal, Replica, engine_key, keys_of};
+use super::{PREFIX_BYTES, Refusal, Replica, keys_of};
 use crate::replica_set::Request;
 use crate::ring::PartitionId;
 use crate::versioning::{Merged, ReadRow, merge, without_purged};
@@ -153,7 +153,8 @@ impl Replica {
                 let incoming = ReadRow::decode(row.clone()).map_err(|error| Refusal::definite(error.to_string()))?;
                 let of = (self.placement.keyspace(), self.placement.partition_of(key));
                 // Only a serving replica has the watermark that keeps purged rows out, so hints wait until then.
-                let engine_key = if fills { engine_key(of.0, of.1, key) } else { self.own_key(key, Request::Read)? };
+                let engine_key =
+                    if fills { super::inline_key(of.0, of.1, key) } else { self.own_key(key, Request::Read)? };
                 let held = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
                 let mut before = None;
                 let mut new = incoming.clone();

@@ -175,7 +175,8 @@ impl Shared {
     async fn execute(&self, run: &Run, position: usize, item: Request) -> Result<Reply, Error> {
         let Run { call, deadline, .. } = run;
         self.admission.check_running()?;
-        let timeout = deadline.saturating_since(self.context.world.clock().now());
+        let began = self.context.world.clock().now();
+        let timeout = deadline.saturating_since(began);
         // An item that starts just before the deadline would only end with an unknown outcome.
         if timeout <= call.timeout / 10 {
             return Err(Error::not_applied(ErrorCode::Timeout, "the batch timed out before this item started"));
@@ -193,7 +194,7 @@ impl Shared {
             }
             _ => unreachable!("a batch has no other items"),
         };
-        self.statistics.end(&self.context, started, &completed);
+        self.statistics.end(&self.context, (started, began), &completed);
         if let Some(follow_up) = follow_up {
             let follow_ups = self.follow_ups.clone();
             drop(self.context.world.tasks().spawn("batch follow-up", async move { follow_ups.run(follow_up).await }));

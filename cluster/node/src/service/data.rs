@@ -118,6 +118,10 @@ impl DataService {
         if target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
         }
+        if matches!(command.operation, RegisterOperation::ChangeItem(..)) && command.options != WriteOptions::default()
+        {
+            return Err(Error::invalid_request("a change of an item takes no options"));
+        }
         // A node that is about to learn of an upgrade still serves another that has.
         let feature = command.feature().filter(|_| !call.is_forwarded);
         feature.or(idempotency.as_ref().map(|_| Feature::Transactions)).map_or(Ok(()), |it| require(&target, it))?;
@@ -238,16 +242,20 @@ impl Handler<ClientScan> for DataService {
 
 impl Handler<ReadPage> for DataService {
     async fn handle(&self, call: Call, request: ReadPage) -> Result<Outcome<Page>, Error> {
-        let ReadPage { from, until, limit, level, keyspace, query, is_descending } = request;
+        let ReadPage { from, until, limit, level, keyspace, query, is_descending, keys } = request;
         let target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
         if is_descending {
             require(&target, Feature::DescendingScans)?;
+        }
+        if keys.is_some() {
+            require(&target, Feature::IndexKeyRanges)?;
+            query.as_ref().ok_or_else(|| Error::invalid_request("only an index query can be restricted to keys"))?;
         }
         let plan = |query| {
             let definition = Definition { name: &target.keyspace, catalog: &self.context.keyspaces() };
             IndexScan::plan(&**target.coordinator.replica().model(), definition, query, target.coordinator.placement())
         };
-        let index = query.as_deref().map(plan).transpose()?.map(Arc::new);
+        let index = query.as_deref().map(plan).transpose()?.map(|index| Arc::new(index.among(keys)));
         let by = index.clone().map(|index| index as Arc<dyn ScanOrder>);
         let is_agreed = target.conflict == Conflict::Linearizable;
         let listing = Listing {
@@ -257,7 +265,7 @@ impl Handler<ReadPage> for DataService {
             by,
             is_agreed,
             order: Order::descending_if(is_descending),
-            rewrites: false,
+            ..Listing::default()
         };
         let outcome = match may_be_stale(&target) {
             true => Box::pin(self.stale.scan(&self.context, &target, &listing)).await,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use stormglass_world::{Tasks, World};
+use stormglass_world::World;
 
 use crate::context::{FollowUp, FollowUpRunner, NodeContext};
 use crate::coordinator::{Coordinator, Late, LateWrite, majority};
@@ -24,7 +24,7 @@ pub(super) struct FollowUps {
 impl FollowUpRunner for FollowUps {
     fn spawn(self: Arc<Self>, follow_up: FollowUp) {
         let world = self.context.world.clone();
-        drop(world.tasks().spawn("follow-up", async move { self.run(follow_up).await }));
+        world.spawn_request("follow-up", async move { self.run(follow_up).await });
     }
 }
 

@@ -40,7 +40,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use stormglass_world::send_queue::SMALL_BYTES_MAX;
-use stormglass_world::{Clock, Delivery, Lane, Tasks, World, probe};
+use stormglass_world::{Clock, Delivery, Lane, World, probe};
 use tokio::sync::oneshot;
 
 pub(crate) use self::admission::Admission;
@@ -60,6 +60,7 @@ use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
 /// A request as it arrives.
+#[expect(clippy::large_enum_variant, reason = "a box would cost every request an allocation")]
 pub(crate) enum Incoming {
     /// From this process, with its timeout in microseconds.
     Decoded(Request, u64),
@@ -142,13 +143,14 @@ impl Service {
                 return self.reply((client, request), Reported::new(Err(error), None), reply_to, Lane::Reply);
             }
         };
-        let action = self.context.access.security.get().and_then(|_| audit::action(&decoded));
+        let action = audit::action(&decoded);
         let lane = lane_of(decoded.kind(), Lane::Reply);
         let service = self.clone();
         let audited = action.map(|action| Box::new((call.caller.clone(), action)));
         // A read that the local replica can answer never waits.
         let is_brief = matches!(decoded, Request::Get(_));
         let serving = async move {
+            let began = service.context.world.clock().now();
             let Outcome { completed: reply, follow_up } = 'handled: {
                 if let Some(substitute) = intercepted.as_mut().and_then(|request| request.substitute()) {
                     break 'handled Outcome::of(substitute);
@@ -161,10 +163,10 @@ impl Service {
             if let Some(event) =
                 audited.and_then(|audited| service.auditor.event(&audited.0, audited.1, reply.result.as_ref().err()))
             {
-                service.context.access.audit(|| event);
+                audit::record(&service.context, event);
             }
             if let Some(started) = started {
-                service.handlers.monitor.statistics.end(&service.context, started, &reply);
+                service.handlers.monitor.statistics.end(&service.context, (started, began), &reply);
             }
             service.reply((client, request), reply, reply_to, lane);
             drop(slot);
@@ -172,9 +174,11 @@ impl Service {
                 service.follow_ups.run(follow_up).await;
             }
         };
-        match is_brief {
-            true => self.context.world.tasks().spawn_eager("coordinator", serving),
-            false => drop(self.context.world.tasks().spawn("coordinator", serving)),
+        let world = &self.context.world;
+        if is_brief {
+            world.spawn_brief_request("coordinator", serving)
+        } else {
+            world.spawn_request("coordinator", serving)
         }
     }
 
@@ -195,7 +199,8 @@ impl Service {
         let is_timed = pass.is_some() || matches!(request, Request::Metadata(_));
         let late_replies = metrics.replies_late.load(Ordering::Relaxed);
         let mut outcome = self.handlers.call(call, request).await;
-        let now = world.clock().now();
+        // Whatever makes a report has just read the clock for it.
+        let now = if outcome.completed.report.is_some() { world.clock().now() } else { world.clock().read_again() };
         if is_timed && now.saturating_since(arrived) >= SLOW_MIN {
             flow.slow_nodes.note_slow_request(now);
         }

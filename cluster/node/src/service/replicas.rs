@@ -11,7 +11,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use stormglass_group::Group;
-use stormglass_world::{Clock, Delivery, Lane, Tasks, World, linger};
+use stormglass_world::send_queue::SMALL_BYTES_MAX;
+use stormglass_world::{Clock, Delivery, Lane, World, linger};
 
 use super::Admission;
 use crate::context::NodeContext;
@@ -86,10 +87,8 @@ impl ReplicaService {
             service.reply(from, vec![(header.request, reply)], is_write, delivery);
             drop((slot, working));
         };
-        match is_brief {
-            true => self.context.world.tasks().spawn_eager("replica", serving),
-            false => drop(self.context.world.tasks().spawn("replica", serving)),
-        }
+        let world = &self.context.world;
+        if is_brief { world.spawn_brief_request("replica", serving) } else { world.spawn_request("replica", serving) }
     }
 
     /// Like `submit`, for a batch of writes. It takes one task and one slot.
@@ -107,16 +106,23 @@ impl ReplicaService {
         let serving = async move {
             match service.coordinator(from, &header, &writes[0].1).await {
                 Ok(coordinator) => {
-                    serve_batch(coordinator.replica(), writes, |replies| {
-                        service.reply(from, replies, true, Delivery::new(Lane::Reply))
-                    })
-                    .await
+                    serve_batch(coordinator.replica(), writes, |replies| service.reply_to_batch(from, replies)).await
                 }
                 Err(refusal) => service.refuse_all(from, &writes, &refusal),
             }
             drop((slot, working));
         };
-        drop(self.context.world.tasks().spawn("replica", serving));
+        self.context.world.spawn_request("replica", serving);
+    }
+
+    /// A large row gets a frame of its own, because several might not fit one.
+    fn reply_to_batch(&self, to: NodeId, mut replies: Vec<(u64, ReplicaReply)>) {
+        let send = |replies| self.reply(to, replies, true, Delivery::new(Lane::Reply));
+        let is_large = |(_, reply): &mut (u64, ReplicaReply)| reply.row_bytes() > SMALL_BYTES_MAX;
+        replies.extract_if(.., is_large).for_each(|large| send(vec![large]));
+        if !replies.is_empty() {
+            send(replies);
+        }
     }
 
     /// Answers an inquiry at once, behind any reply that it may be about.

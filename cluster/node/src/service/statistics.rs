@@ -30,7 +30,6 @@ pub(super) struct Started {
     counters: Arc<OperationCounters>,
     access: Option<Access>,
     key: Option<Bytes>,
-    at: Instant,
 }
 
 impl Started {
@@ -44,22 +43,22 @@ impl RequestStatistics {
     pub(super) fn begin(&self, context: &NodeContext, request: &Request) -> Started {
         let Operation { name, keyspace, access, key } = request.operation();
         let counters = self.operations.of(name, keyspace, |keyspace| context.keyspaces().get(keyspace).is_some());
-        Started { counters, access, key: key.cloned(), at: context.world.clock().now() }
+        Started { counters, access, key: key.cloned() }
     }
 
     /// Records a request's outcome and latency, and the request itself if it was slow.
-    pub(super) fn end<T>(&self, context: &NodeContext, started: Started, completed: &Reported<T>) {
+    pub(super) fn end<T>(&self, context: &NodeContext, (started, began): (Started, Instant), completed: &Reported<T>) {
         // Thousands of these would displace the slow requests that explain them.
         if let (Err(error), None) = (&completed.result, &completed.report)
             && error.code == ErrorCode::Overloaded
         {
             return started.refuse(error);
         }
-        let Started { counters, access, key, at } = started;
+        let Started { counters, access, key } = started;
         let clock = context.world.clock();
         let report = completed.report.as_ref();
         let failure = completed.result.as_ref().err();
-        let elapsed = || clock.now().saturating_since(at).as_micros() as u64;
+        let elapsed = || clock.now().saturating_since(began).as_micros() as u64;
         let took_micros = report.map_or_else(elapsed, |report| report.took_micros);
         counters.note(failure, took_micros);
         let Some(is_write) = access.map(|access| access == Access::Write) else { return };

@@ -75,6 +75,9 @@ impl TransactionService {
             return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
         }
         require(&target, if is_versioned_read { Feature::TransactionOptions } else { Feature::Transactions })?;
+        if let RegisterOperation::ChangeItem(..) = command.operation {
+            require(&target, Feature::ItemChanges)?;
+        }
         command.options = self.data.settle_options(&target, command.options).await?;
         self.data.statistics.record_access(&target, &command.key, access);
         Ok((target, command))

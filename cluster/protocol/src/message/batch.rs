@@ -1,7 +1,7 @@
 //! The encoding of a batch of writes to one replica, and of their replies (from cluster version 4 on).
 //! Each item is what would otherwise be a frame of its own.
 
-use super::{ReplicaReply, ReplicaRequest};
+use super::{Claim, ReplicaReply, ReplicaRequest};
 use crate::outcome::Cause;
 use crate::wire::{self, MalformedMessage, ReplicaPut, ReplicaVote};
 
@@ -19,6 +19,9 @@ pub(super) struct Write {
     put: Option<ReplicaPut>,
     #[prost(message, optional, tag = "3")]
     accept: Option<ReplicaVote>,
+    /// From cluster version 5 on.
+    #[prost(message, optional, tag = "4")]
+    claim: Option<Claim>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -44,8 +47,9 @@ impl ReplicaRequest {
 
 pub(super) fn encode_writes(writes: Vec<(u64, ReplicaRequest)>) -> Vec<Write> {
     let encode = |(request, write)| match write {
-        ReplicaRequest::Put(put) => Write { request, put: Some(put), accept: None },
-        ReplicaRequest::Vote(accept) => Write { request, put: None, accept: Some(accept) },
+        ReplicaRequest::Put(put) => Write { request, put: Some(put), ..Write::default() },
+        ReplicaRequest::Vote(accept) => Write { request, accept: Some(accept), ..Write::default() },
+        ReplicaRequest::Claim(claim) => Write { request, claim: Some(claim), ..Write::default() },
         other => unreachable!("{other:?} is not batchable"),
     };
     writes.into_iter().map(encode).collect()
@@ -55,8 +59,9 @@ pub(super) fn decode_writes(writes: Vec<Write>) -> Result<Vec<(u64, ReplicaReque
     if writes.len() > BATCH_WRITES_MAX {
         return Err(MalformedMessage::NotAMessage(format!("a batch has more than {BATCH_WRITES_MAX} writes")));
     }
-    let decode = |Write { request, put, accept }| {
-        let write = put.map(ReplicaRequest::Put).or(accept.map(ReplicaRequest::Vote));
+    let decode = |Write { request, put, accept, claim }| {
+        let write =
+            put.map(ReplicaRequest::Put).or(accept.map(ReplicaRequest::Vote)).or(claim.map(ReplicaRequest::Claim));
         Ok((request, write.ok_or(MalformedMessage::UnknownBody)?))
     };
     writes.into_iter().map(decode).collect()

@@ -8,16 +8,16 @@ use crate::wire::{Body, ClientReply, Report};
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum EncodedRequest {
-    Typed(Box<Call>),
+    Typed(Call),
     Released(Body),
     /// For a node of unknown age. This build receives it as `Typed`, and an older one as `Released`.
-    Both(Box<Call>, Body),
+    Both(Call, Body),
 }
 
 #[derive(Debug, Clone, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "a box would cost older clients an allocation for each reply")]
+#[expect(clippy::large_enum_variant, reason = "a box would cost every reply an allocation")]
 pub enum EncodedReply {
-    Typed(Box<Return>),
+    Typed(Return),
     /// With the cause of its failure, which accompanies it in the envelope.
     Released(ClientReply, Option<Cause>),
 }
@@ -26,9 +26,9 @@ impl EncodedRequest {
     /// Its size on the wire, without the header.
     pub fn encoded_len(&self) -> usize {
         match self {
-            Self::Typed(call) => prost::Message::encoded_len(&**call),
+            Self::Typed(call) => prost::Message::encoded_len(call),
             Self::Released(body) => body.encoded_len(),
-            Self::Both(call, body) => prost::Message::encoded_len(&**call) + body.encoded_len(),
+            Self::Both(call, body) => prost::Message::encoded_len(call) + body.encoded_len(),
         }
     }
 }

@@ -42,9 +42,9 @@ fn replica_body(request: ReplicaRequest) -> Option<Body> {
         ReplicaRequest::Put(put) => Body::ReplicaPut(put),
         ReplicaRequest::Update(update) => Body::ReplicaUpdate(update),
         ReplicaRequest::Vote(vote) => Body::ReplicaVote(vote),
-        ReplicaRequest::Scan(ScanRequest { from, until, limit, is_linearizable, index, order: _ }) => {
+        ReplicaRequest::Scan(ScanRequest { from, until, limit, is_linearizable, index, .. }) => {
             let found_by = index.map(|index| {
-                let IndexRange { id, bounds: (first, behind), in_value_order } = *index;
+                let IndexRange { id, bounds: (first, behind), in_value_order, keys: _ } = *index;
                 Box::new(FoundBy { index: if in_value_order { id | IN_VALUE_ORDER } else { id }, first, behind })
             });
             Body::ReplicaScan(ReplicaScan { from, until, limit, is_probe: false, is_agreed: is_linearizable, found_by })
@@ -71,7 +71,12 @@ pub(crate) fn from_body(body: Body) -> Message {
         Body::ReplicaScan(ReplicaScan { from, until, limit, is_agreed, found_by, .. }) => {
             let index = found_by.map(|by| {
                 let in_value_order = by.index & IN_VALUE_ORDER != 0;
-                Box::new(IndexRange { id: by.index & !IN_VALUE_ORDER, bounds: (by.first, by.behind), in_value_order })
+                Box::new(IndexRange {
+                    id: by.index & !IN_VALUE_ORDER,
+                    bounds: (by.first, by.behind),
+                    in_value_order,
+                    keys: None,
+                })
             });
             ReplicaRequest::Scan(ScanRequest {
                 from,
@@ -79,7 +84,7 @@ pub(crate) fn from_body(body: Body) -> Message {
                 limit,
                 is_linearizable: is_agreed,
                 index,
-                order: Default::default(),
+                ..ScanRequest::default()
             })
         }
         Body::ReplicaCells(cells) => ReplicaRequest::Cells(cells),

@@ -12,8 +12,8 @@ use stormglass_model::order::Order;
 use stormglass_model::versioning::digests::Elision;
 
 use super::{
-    Call, Claim, Digests, EncodedReply, EncodedRequest, Header, Inquiry, Message, ReplicaRequest, Return, SenderState,
-    batch, compat,
+    Call, Claim, Digests, EncodedReply, EncodedRequest, Header, Inquiry, KeyRange, Message, ReplicaRequest, Return,
+    SenderState, batch, compat,
 };
 use crate::outcome::Cause;
 use crate::wire::{
@@ -44,10 +44,10 @@ struct Envelope {
         tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 39, 45, 46"
     )]
     released: Option<Body>,
-    #[prost(message, optional, boxed, tag = "47")]
-    call: Option<Box<Call>>,
-    #[prost(message, optional, boxed, tag = "48")]
-    returned: Option<Box<Return>>,
+    #[prost(message, optional, tag = "47")]
+    call: Option<Call>,
+    #[prost(message, optional, tag = "48")]
+    returned: Option<Return>,
     #[prost(message, optional, boxed, tag = "49")]
     claim: Option<Box<Claim>>,
     #[prost(message, repeated, tag = "50")]
@@ -106,6 +106,13 @@ struct Envelope {
     elisions: Vec<Elision>,
     #[prost(bool, tag = "121")]
     lacks_value: bool,
+    /// Of an index scan.
+    #[prost(message, optional, boxed, tag = "122")]
+    keys: Option<Box<KeyRange>>,
+    #[prost(bytes = "bytes", optional, tag = "123")]
+    skipped_from: Option<Bytes>,
+    #[prost(fixed64, optional, tag = "124")]
+    skipped_digest: Option<u64>,
 }
 
 impl Message {
@@ -149,6 +156,10 @@ impl Message {
             }),
             ..Envelope::default()
         };
+        if let Self::Replica(ReplicaRequest::Scan(scan)) = &self {
+            envelope.keys = scan.index.as_ref().and_then(|index| index.keys.clone()).map(Box::new);
+            envelope.skipped_from.clone_from(&scan.skipped_from);
+        }
         match self {
             Self::Request(EncodedRequest::Typed(call)) => {
                 envelope.released = Some(compat::refused_by_older_nodes());
@@ -156,7 +167,7 @@ impl Message {
             }
             Self::Request(EncodedRequest::Both(call, body)) => {
                 envelope.released = Some(body);
-                envelope.offered_call = Some(call);
+                envelope.offered_call = Some(Box::new(call));
             }
             Self::Reply(EncodedReply::Typed(returned)) => envelope.returned = Some(returned),
             Self::Replica(ReplicaRequest::Claim(claim)) => envelope.claim = Some(Box::new(claim)),
@@ -167,6 +178,7 @@ impl Message {
             Self::ReplicaReply(mut reply) => {
                 envelope.elisions = std::mem::take(&mut reply.elisions);
                 envelope.lacks_value = reply.lacks_value;
+                envelope.skipped_digest = reply.skipped_digest;
                 envelope.needed_bytes = reply.needed_bytes;
                 envelope.is_working = reply.is_working;
                 envelope.disk_micros = reply.disk_micros;
@@ -217,7 +229,7 @@ impl Message {
             timeout_millis: envelope.timeout_millis,
             reply_bytes_max: envelope.reply_bytes_max,
         };
-        if let Some(call) = envelope.call.or(envelope.offered_call) {
+        if let Some(call) = envelope.call.or(envelope.offered_call.map(|call| *call)) {
             return Ok((header, Self::Request(EncodedRequest::Typed(call))));
         }
         if let Some(returned) = envelope.returned {
@@ -251,13 +263,20 @@ impl Message {
                     state: envelope.responder_state,
                 };
             }
-            Self::Replica(ReplicaRequest::Scan(scan)) => scan.order = Order::descending_if(envelope.is_descending),
+            Self::Replica(ReplicaRequest::Scan(scan)) => {
+                scan.order = Order::descending_if(envelope.is_descending);
+                scan.skipped_from = envelope.skipped_from;
+                if let Some(index) = &mut scan.index {
+                    index.keys = envelope.keys.map(|keys| *keys);
+                }
+            }
             Self::Reply(EncodedReply::Released(_, cause)) => *cause = Cause::from_wire(envelope.cause),
             Self::ReplicaReply(reply) => {
                 reply.set_cause(Cause::from_wire(envelope.cause));
                 reply.needed_bytes = envelope.needed_bytes;
                 reply.elisions = envelope.elisions;
                 reply.lacks_value = envelope.lacks_value;
+                reply.skipped_digest = envelope.skipped_digest;
                 reply.is_working = envelope.is_working;
                 reply.disk_micros = envelope.disk_micros;
             }

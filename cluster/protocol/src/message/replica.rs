@@ -124,6 +124,24 @@ pub struct ScanRequest {
     /// Makes this a scan in index order.
     pub index: Option<Box<IndexRange>>,
     pub order: Order,
+    /// Where the scan really starts, if the coordinator has seen only tombstones from there to the start of the range above. The reply
+    /// then has `skipped_digest`.
+    pub skipped_from: Option<Bytes>,
+}
+
+/// The keys from `from` to `until`, which is exclusive, and empty for no end.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct KeyRange {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub from: Bytes,
+    #[prost(bytes = "bytes", tag = "2")]
+    pub until: Bytes,
+}
+
+impl KeyRange {
+    pub fn contains(&self, key: &[u8]) -> bool {
+        self.from <= key && (self.until.is_empty() || self.until > key)
+    }
 }
 
 /// A range of a secondary index.
@@ -134,6 +152,8 @@ pub struct IndexRange {
     pub bounds: (Vec<u8>, Vec<u8>),
     /// Whether to order by whole values instead of by index entries.
     pub in_value_order: bool,
+    /// Restricts it to the rows with these keys, and so to their partitions.
+    pub keys: Option<KeyRange>,
 }
 
 /// A replica's answer.
@@ -168,6 +188,8 @@ pub struct ReplicaReply {
     pub elisions: Vec<Elision>,
     /// With the refusal of a proposal: the acceptor needs the whole row.
     pub lacks_value: bool,
+    /// Of all rows that a scan has skipped.
+    pub skipped_digest: Option<u64>,
 }
 
 impl ReplicaReply {

@@ -21,7 +21,7 @@ fn replica_requests_keep_their_released_frames() {
     let replica = |request, bytes: &[u8]| is_golden(Header::default(), Message::Replica(request), bytes);
     replica(ReplicaRequest::Probe, b"\xb2\x01\x04\x18\x01\x20\x01");
     replica(ReplicaRequest::Inventory { from: "a".into() }, b"\xba\x01\x09\x08\xff\xff\xff\xff\x0f\x12\x01a");
-    let index = Some(Box::new(IndexRange { id: 7, bounds: (vec![1], vec![2]), in_value_order: true }));
+    let index = Some(Box::new(IndexRange { id: 7, bounds: (vec![1], vec![2]), in_value_order: true, keys: None }));
     let scan = ReplicaRequest::Scan(ScanRequest { limit: 9, index, ..ScanRequest::default() });
     replica(scan, b"\xb2\x01\x13\x18\x09\x32\x0f\x09\x07\0\0\0\0\0\0\x80\x12\x01\x01\x1a\x01\x02");
 }
@@ -83,7 +83,7 @@ fn a_replica_request_names_its_keyspace_unless_it_is_the_default() {
 #[test]
 fn an_older_node_sees_a_typed_request_as_one_that_it_refuses() {
     let call = Call { tag: 1, timeout_micros: 2, payload: "p".into() };
-    let request = Message::Request(EncodedRequest::Typed(Box::new(call)));
+    let request = Message::Request(EncodedRequest::Typed(call));
     let frame = request.clone().encode(Header::default());
     assert_eq!(wire::decode(frame.clone()).unwrap().body, Body::ClientMetadata(Default::default()));
     assert_eq!(Message::decode(frame).unwrap().1, request);

@@ -71,11 +71,16 @@ impl ConsistencyReport {
 
     /// Creates a report with no responses from `replicas` yet.
     pub fn new(coordinator: NodeId, level: Level, required: usize, replicas: &[NodeId]) -> Self {
+        let mut report = Self { level, required, coordinator, answers: BTreeMap::new(), took_micros: 0 };
+        report.await_answers(replicas);
+        report
+    }
+
+    /// Forgets the responses of these replicas.
+    #[doc(hidden)]
+    pub fn await_answers(&mut self, replicas: &[NodeId]) {
         let silent = Answer { said: Said::Nothing, after_micros: None, repaired: false };
-        // `collect` would first sort the entries in a vector.
-        let mut answers = BTreeMap::new();
-        answers.extend(replicas.iter().map(|replica| (*replica, silent.clone())));
-        Self { level, required, coordinator, answers, took_micros: 0 }
+        self.answers.extend(replicas.iter().map(|replica| (*replica, silent.clone())));
     }
 
     /// Records the first response of `node`. Later ones are ignored.

@@ -13,6 +13,7 @@ mod handover;
 
 use std::collections::BTreeMap;
 
+use smallvec::SmallVec;
 use stormglass_world::NodeId;
 
 pub use self::handover::Backlog;
@@ -28,6 +29,9 @@ pub const fn majority(members: usize) -> usize {
 pub const fn must_read_locally(now: usize, next: usize) -> bool {
     next < now && majority(now) < now
 }
+
+/// Every request builds its configuration, so the usual sets need no allocation.
+pub(crate) type Disks = SmallVec<[Disk; 5]>;
 
 /// Why a change is refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -53,7 +57,7 @@ pub enum ConfigurationError {
 pub struct Configuration {
     epoch: u64,
     /// The disks that serve reads, sorted.
-    serving: Vec<Disk>,
+    serving: Disks,
     /// The disks that will take over, sorted; `None` if no change is in progress.
     next: Option<Vec<Disk>>,
     /// What serving members have yet to read.
@@ -71,11 +75,15 @@ impl Configuration {
     ///
     /// `NoSet`.
     pub fn founded(epoch: u64, members: Vec<Disk>) -> Result<Self, ConfigurationError> {
+        Self::stable(epoch, members.into())
+    }
+
+    pub(crate) fn stable(epoch: u64, members: Disks) -> Result<Self, ConfigurationError> {
         Ok(Self::new(epoch, ordered(members)?, None))
     }
 
-    fn new(epoch: u64, serving: Vec<Disk>, next: Option<Vec<Disk>>) -> Self {
-        let next = next.filter(|next| *next != serving);
+    fn new(epoch: u64, serving: Disks, next: Option<Disks>) -> Self {
+        let next = next.filter(|next| *next != serving).map(Disks::into_vec);
         Self { epoch, serving, next, backlogs: BTreeMap::new(), next_quorum: None, is_local: false }
     }
 
@@ -113,23 +121,23 @@ impl Configuration {
     ///
     /// `NoSet`, `OtherSize`.
     pub fn change_to(&self, members: Vec<Disk>) -> Result<Self, ConfigurationError> {
-        Self::between(self.epoch + 1, self.serving.clone(), members)
+        Self::between(self.epoch + 1, self.serving.to_vec(), members)
     }
 
     /// The next epoch, with the change completed; `None` if there is no change or a receiver is still streaming. `is_filled`
     /// returns whether a member has read enough in this epoch.
     pub fn completed(&self, is_filled: impl Fn(Disk) -> bool) -> Option<Self> {
         let next = self.next.clone().filter(|_| self.receivers().all(is_filled))?;
-        Some(Self::new(self.epoch + 1, next, None))
+        Some(Self::new(self.epoch + 1, next.into(), None))
     }
 
     /// Restricts the set to these nodes; `None` if none of them serves reads.
     pub fn among(&self, nodes: impl Fn(NodeId) -> bool) -> Option<Self> {
-        let part = |disks: &[Disk]| disks.iter().copied().filter(|disk| nodes(disk.node)).collect::<Vec<_>>();
+        let part = |disks: &[Disk]| disks.iter().copied().filter(|disk| nodes(disk.node)).collect::<Disks>();
         let (serving, mut next) = (part(&self.serving), part(self.next()));
         if next.is_empty() {
             // A write must not end up only on nodes that are giving up the keys, so use the whole next set.
-            next = self.next().to_vec();
+            next = self.next().into();
         }
         let backlogs = self.backlogs.iter().map(|(member, backlog)| (*member, backlog.among(&nodes))).collect();
         (!serving.is_empty()).then(|| Self { backlogs, is_local: true, ..Self::new(self.epoch, serving, Some(next)) })
@@ -234,7 +242,7 @@ impl Configuration {
     /// The members after the change, or the current ones if there is none.
     #[inline]
     fn next(&self) -> &[Disk] {
-        self.next.as_ref().unwrap_or(&self.serving)
+        self.next.as_deref().unwrap_or(&self.serving)
     }
 }
 
@@ -242,7 +250,8 @@ fn count(disks: &[Disk], said: &impl Fn(Disk) -> bool) -> usize {
     disks.iter().filter(|disk| said(**disk)).count()
 }
 
-fn ordered(mut members: Vec<Disk>) -> Result<Vec<Disk>, ConfigurationError> {
+fn ordered(members: impl Into<Disks>) -> Result<Disks, ConfigurationError> {
+    let mut members = members.into();
     let given = members.len();
     members.sort_unstable();
     members.dedup();

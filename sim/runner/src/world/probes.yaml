@@ -88,6 +88,7 @@
 "compaction: a manifest edit fails": 343
 "compaction: a merge cannot write its tables": 1178
 "compaction: an output cannot be opened": 252
+"compaction: reads have level 0 compacted early": 1905
 "compaction: tables are dropped without a merge": 102
 "compaction: tables move to another level": 876
 "compaction: the inputs of a failed job are set aside": 1294
@@ -322,7 +323,11 @@
 "scan: a failed read of a row is retried": 857
 "scan: a page comes from a newer epoch": 237
 "scan: a page of dead rows is skipped": 1109
+"scan: a partition's next key is remembered": 2152
+"scan: a replica extends its digest of skipped rows": 186
 "scan: rows that differ are read again": 2173
+"scan: skipped tombstones have changed": 62
+"scan: tombstones are skipped by their digest": 171
 "scan: too many replicas refuse": 686
 "slow nodes: a node is found to be slow": 2334
 "slow nodes: a slow leader is deposed": 10
@@ -349,6 +354,7 @@
 "swim: the set of down nodes changes": 276
 "table: a corrupt block is quarantined": 285
 "table: a file is closed at the open-file limit": 3172
+"table: a proposer evaluates a change": "only the seeds from 2000000000000000 on have tables"
 "table: a quarantined block is released": 35
 "table: an open is retried with fewer files": 712
 "table: one replica answers a read": "only the seeds from 2000000000000000 on have tables"

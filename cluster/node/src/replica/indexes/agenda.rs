@@ -13,12 +13,12 @@ use bytes::Bytes;
 use engine::world::probe;
 use engine::{Batch, Expected, ScanLimits};
 
-use super::prefix;
-use crate::documents::{entry, key_of};
+use super::{ENTRIES, prefix};
+use crate::documents::{key_of, write_entry};
 use crate::internal_keys;
 use crate::message::ScanRequest;
 use crate::replica::scan::{Merged, ReplicaPage};
-use crate::replica::{Refusal, Replica, engine_key};
+use crate::replica::{InlineKey, Refusal, Replica, engine_key, inline_key};
 use crate::ring::PartitionId;
 use crate::versioning::{ReadRow, Row, Stamp};
 
@@ -35,15 +35,21 @@ pub(crate) struct Due {
 
 impl Replica {
     /// The engine key of a row's entry, if it has one.
-    pub(super) fn agenda_entry(&self, key: &[u8], row: Option<&ReadRow>) -> Option<Bytes> {
+    pub(super) fn agenda_entry(&self, key: &[u8], row: Option<&ReadRow>) -> Option<InlineKey> {
         let row = row.filter(|row| row.agreed.is_some())?;
         let is_record = || self.model.is_internal() && internal_keys::transaction_of(key).is_some();
         let micros = row.due_for_feed().or_else(|| (row.row.value.is_some() && is_record()).then_some(0))?;
-        Some(self.agenda_key(self.placement.partition_of(key), micros, key))
+        Some(self.inline_agenda_key(self.placement.partition_of(key), micros, key))
     }
 
     fn agenda_key(&self, partition: PartitionId, micros: u64, key: &[u8]) -> Bytes {
-        [prefix(self.placement.keyspace(), partition, AGENDA), entry(&micros.to_be_bytes(), key)].concat().into()
+        Bytes::copy_from_slice(&self.inline_agenda_key(partition, micros, key))
+    }
+
+    fn inline_agenda_key(&self, partition: PartitionId, micros: u64, key: &[u8]) -> InlineKey {
+        let mut entry = inline_key(self.placement.keyspace() | ENTRIES, partition, &AGENDA.to_be_bytes());
+        write_entry(&micros.to_be_bytes(), key, &mut entry);
+        entry
     }
 
     /// Adds the change of the agenda to a batch that replaces the row `held` with `new`.
@@ -109,7 +115,7 @@ impl Replica {
             let stored = self.db.get_at(&row_key, &snapshot).await.map_err(of_read)?;
             let unchanged = stored.as_ref().map_or(Expected::Absent, |stored| Expected::At(stored.sequence));
             let row = stored.map(|stored| self.decode(stored.value)).transpose()?;
-            match row.filter(|row| self.agenda_entry(&key, Some(row)).as_ref() == Some(&entry)) {
+            match row.filter(|row| self.agenda_entry(&key, Some(row)).as_deref() == Some(&entry[..])) {
                 Some(row) => due.push(Due {
                     key,
                     stamp: row.row.stamp,

@@ -24,7 +24,7 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 use engine::world::linger;
-use engine::{Batch, Expected, Snapshot};
+use engine::{Batch, Entry, Expected, Snapshot};
 use serde::{Deserialize, Serialize};
 
 use super::{Refusal, Replica, engine_key, keys_of, system_key};
@@ -87,6 +87,20 @@ struct Catalogue {
     at: Expected,
 }
 
+impl Catalogue {
+    fn of(entry: Result<Option<Entry>, engine::Error>, key: Bytes) -> Result<Self, Refusal> {
+        let Some(entry) = entry.map_err(|error| Refusal::of_read(&error))? else {
+            return Ok(Self { key, indexes: Vec::new(), at: Expected::Absent });
+        };
+        let damaged = |error| Refusal {
+            is_damage: true,
+            ..Refusal::definite(format!("cannot read the stored index catalogue: {error}"))
+        };
+        let indexes = serde_json::from_slice(&entry.value).map_err(damaged)?;
+        Ok(Self { key, indexes, at: Expected::At(entry.sequence) })
+    }
+}
+
 /// The engine key prefix of an index's entries in a partition.
 fn prefix(keyspace: u32, partition: PartitionId, index: u64) -> Bytes {
     engine_key(keyspace | ENTRIES, partition, &index.to_be_bytes())
@@ -115,20 +129,13 @@ pub(crate) fn catalogue_key(keyspace: u32) -> Bytes {
 
 impl Replica {
     async fn catalogue(&self) -> Result<Catalogue, Refusal> {
-        self.catalogue_at(&self.db.snapshot()).await
+        let key = catalogue_key(self.placement.keyspace());
+        Catalogue::of(self.db.reader().get(&key).await, key)
     }
 
     async fn catalogue_at(&self, snapshot: &Snapshot) -> Result<Catalogue, Refusal> {
         let key = catalogue_key(self.placement.keyspace());
-        let Some(entry) = self.db.get_at(&key, snapshot).await.map_err(|error| Refusal::of_read(&error))? else {
-            return Ok(Catalogue { key, indexes: Vec::new(), at: Expected::Absent });
-        };
-        let damaged = |error| Refusal {
-            is_damage: true,
-            ..Refusal::definite(format!("cannot read the stored index catalogue: {error}"))
-        };
-        let indexes = serde_json::from_slice(&entry.value).map_err(damaged)?;
-        Ok(Catalogue { key, indexes, at: Expected::At(entry.sequence) })
+        Catalogue::of(self.db.get_at(&key, snapshot).await, key)
     }
 
     /// Summaries are stored from cluster version 3 on. An older build would leave one unchanged when it rewrites the row.

@@ -54,7 +54,8 @@ impl Replica {
         let mut rows = rows.map_err(|error| Refusal::of_read(&error))?;
         while let Some((key, row)) = rows.next().await.map_err(|error| Refusal::of_read(&error))? {
             let row = self.decode(row.value)?;
-            derived.extend(self.agenda_entry(&key[PREFIX_BYTES..], Some(&row)).filter(|key| range.contains(key)));
+            let due = self.agenda_entry(&key[PREFIX_BYTES..], Some(&row)).map(|key| Bytes::copy_from_slice(&key));
+            derived.extend(due.filter(|key| range.contains(key)));
             for index in &indexes {
                 let prefix = prefix(keyspace, partition, index.id);
                 let entries = index.entries(self.model.value_format(), &key[PREFIX_BYTES..], &row).into_keys();

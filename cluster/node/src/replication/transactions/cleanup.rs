@@ -21,6 +21,8 @@ use crate::versioning::TransactionId;
 /// While a node has more attempts than this, each is cleaned up before its reply, which slows the clients down.
 const BEHIND_MAX: Limit<usize> = Limit::new("transactions cleaned up after their replies", 1_024, 1);
 
+const DELETION_INTERVAL_MILLIS: Limit<u64> = Limit::new("milliseconds between deletions of records", 25, 1);
+
 /// What an attempt has left.
 pub(super) struct Leftovers {
     pub(super) running: Running,
@@ -34,11 +36,13 @@ impl Leftovers {
         let is_behind = context.transactions.count() > BEHIND_MAX.get();
         let is_awaited = is_behind && self.running.phase() == Phase::Committed;
         let shared = context.shared();
-        let task = context.world.tasks().spawn("transaction cleanup", async move {
+        let cleanup = async move {
             if self.clean_up(&shared).await.is_err() {
                 probe("transaction: its coordinator cannot clean up");
             }
-        });
+        };
+        let task =
+            context.world.tasks().spawn("transaction cleanup", context.world.clock().read_once_per_poll(cleanup));
         if is_awaited {
             tokio::select! {
                 biased;
@@ -86,7 +90,15 @@ async fn finish(
     keys: &[KeyOf],
 ) -> Result<(), Error> {
     resolve(context, (id, status), keys).await?;
+    await_next_deletions(context).await;
     records.write(internal_keys::record(id), None, None).await.map(drop)
+}
+
+/// Nothing waits for the deletion of a record. So all of a node's begin at the same moments, and share their frames and syncs.
+async fn await_next_deletions(context: &NodeContext) {
+    let clock = context.world.clock();
+    let micros = clock.now().as_micros().next_multiple_of(1_000 * DELETION_INTERVAL_MILLIS.get());
+    clock.sleep_until(Instant::from_micros(micros)).await;
 }
 
 /// Resolves some keys of a transaction, if it has committed.

@@ -24,15 +24,15 @@ impl Placement {
     /// A partition's replica set: its serving and next disks.
     pub fn configuration(&self, partition: PartitionId) -> Configuration {
         let replicas = self.replicas(partition);
-        let next = self.next_replicas(partition).iter().map(|node| self.disk(*node)).collect();
+        let next = self.next_replicas(partition).iter().map(|node| self.disk(*node));
         let configuration = if self.is_moving() || self.new_disks.values().any(|new| new.instead_of != 0) {
             let serving = replicas.iter().map(|node| match self.new_disks.get(node) {
                 Some(NewDisk { instead_of, .. }) if *instead_of != 0 => Disk { node: *node, number: *instead_of },
                 _ => self.disk(*node),
             });
-            Configuration::joint(self.epoch, serving.collect(), next)
+            Configuration::joint(self.epoch, serving.collect(), next.collect())
         } else {
-            Configuration::founded(self.epoch, next)
+            Configuration::stable(self.epoch, next.collect())
         };
         let backlogs = self.handover().map(|handover| handover.of_set(self.replication, partition));
         configuration.expect("replicas are distinct nodes").with_backlogs(backlogs.unwrap_or_default())
