@@ -3,8 +3,10 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use cluster::cells::{Family, Layout};
 use cluster::config::NodeConfig;
 use cluster::documents::IndexDefinition;
 use cluster::metadata::command::{Command, Request};
@@ -34,6 +36,7 @@ pub(super) type Cost = [f64; COUNTS.len()];
 pub(super) struct Cluster {
     pub(super) simulator: Simulator,
     machines: Vec<SimulatedNode>,
+    pub(super) first_node: Node<NodeWorld>,
     world: ClientWorld,
     pub(super) client: Client,
     operator: cluster::client::Client<ClientWorld>,
@@ -45,6 +48,7 @@ impl Cluster {
         simulator.network().set_default_link(LinkSettings::reliable(Latency::fixed(ROUND_TRIP_MICROS / 2)));
         let addresses: Vec<String> = (1..=nodes).map(|number| format!("n{number}: \"n{number}:7101\"")).collect();
         let mut machines = Vec::new();
+        let first_node = Arc::new(OnceLock::new());
         for number in 1..=nodes {
             let text = format!(
                 "node: n{number}\ndata: /data\npartitions: {partitions}\nnodes: {{ {} }}\n",
@@ -54,8 +58,13 @@ impl Cluster {
             let disk = DiskSettings { sync: Latency::fixed(SYNC_MICROS), ..DiskSettings::default() };
             let machine = simulator.node(NodeId(number), NodeSettings { disk, ..NodeSettings::default() });
             machine.set_resources(Resources::default());
+            let first_node = first_node.clone();
             machine.start(async move |world: NodeWorld| {
-                Node::start_at_version(world, config, BTreeMap::new(), CLUSTER_VERSION).await.unwrap().serve().await;
+                let node = Node::start_at_version(world, config, BTreeMap::new(), CLUSTER_VERSION).await.unwrap();
+                if number == 1 {
+                    first_node.get_or_init(|| node.clone());
+                }
+                node.serve().await;
             });
             machines.push(machine);
         }
@@ -63,7 +72,7 @@ impl Cluster {
         let operator = cluster::client::Client::new(simulator.client(ClientId(1), None), NodeId(1));
         let world = simulator.client(ClientId(2), None);
         let client = Client::builder().timeout(TIMEOUT).in_world(world.clone(), NodeId(1), &[]);
-        Self { simulator, machines, world, client, operator }
+        Self { simulator, machines, first_node: first_node.get().unwrap().clone(), world, client, operator }
     }
 
     async fn change(&mut self, command: Command) {
@@ -81,6 +90,13 @@ impl Cluster {
         self.change(Command::CreateKeyspaceOfKind { name: name.into(), keyspace, kind: Kind::Document }).await;
         let on = IndexDefinition::new(&["n"], false, false).unwrap();
         self.change(Command::CreateIndex { keyspace: name.into(), name: "by-n".into(), on }).await;
+    }
+
+    /// With the family `f`.
+    pub(super) async fn create_wide(&mut self, name: &str) {
+        let keyspace = Keyspace { replication: 3, ..Keyspace::default() };
+        let layout = Layout { families: BTreeMap::from([("f".into(), Family::default())]), splits: Vec::new() };
+        self.change(Command::CreateKeyspaceOfKind { name: name.into(), keyspace, kind: Kind::Wide(layout) }).await;
     }
 
     pub(super) async fn create_with_feed(&mut self, name: &str) {

@@ -69,16 +69,40 @@ fn rows_do_not_make_gets_puts_or_scans_cost_more() {
 }
 
 #[test]
-fn tombstones_make_the_first_row_cost_more() {
+fn tombstones_do_not_make_the_first_row_cost_more() {
     async fn cost(simulator: Simulator, scale: u64) -> Cost {
         let cluster = Cluster::start(simulator, 3, 8).await;
         fill(&cluster, "", 50 * scale + 1, 100).await;
         cluster.run(16, 50 * scale, async |client, number| _ = client.delete(key(number)).await.unwrap()).await;
         let head = async |client: Client, _| assert_eq!(client.scan().page_size(1).page().await.unwrap().rows.len(), 1);
+        // Each coordinator compares them once, when they have settled.
+        cluster.simulator.sleep_micros(2 * SECOND_MICROS).await;
+        cluster.run(1, 12, head).await;
         cluster.measure(8, cluster.run(1, 8, head)).await.0
     }
-    let reason = "replicas must compare their tombstones until GC, or a deleted row could return";
-    assert_level(cost, &[(&["sent", "allocations"], reason)]);
+    assert_level(cost, &[]);
+}
+
+#[test]
+fn a_row_among_skipped_tombstones_is_found() {
+    run_sealed(1, async |simulator| {
+        let cluster = Cluster::start(simulator, 3, 8).await;
+        fill(&cluster, "", 201, 100).await;
+        cluster.run(16, 200, async |client, number| _ = client.delete(key(number)).await.unwrap()).await;
+        let head_is = async |expected: u64| {
+            cluster.simulator.sleep_micros(2 * SECOND_MICROS).await;
+            let check = move |client: Client, _| async move {
+                assert_eq!(client.scan().page_size(1).page().await.unwrap().rows[0].key, key(expected));
+            };
+            cluster.run(1, 12, check).await;
+        };
+        for number in [150, 0, 199] {
+            head_is(200).await;
+            cluster.run(1, 1, move |client, _| async move { _ = client.put(key(number), "back").await.unwrap() }).await;
+            head_is(number).await;
+            cluster.run(1, 1, move |client, _| async move { _ = client.delete(key(number)).await.unwrap() }).await;
+        }
+    });
 }
 
 #[test]
@@ -89,7 +113,10 @@ fn larger_values_cost_only_their_bytes() {
         fill(&cluster, "orders", REQUESTS, 100).await;
         cluster.measure(REQUESTS, fill(&cluster, "orders", REQUESTS, 1_000 * scale as usize)).await.0
     }
-    assert_level(cost, &[(&["sent", "written"], "each replica needs the value")]);
+    assert_level(
+        cost,
+        &[(&["sent", "written"], "each replica needs the value"), (&["messages"], "a large value has its own frame")],
+    );
 }
 
 #[test]

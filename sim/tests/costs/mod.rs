@@ -3,11 +3,13 @@
 //! ```text
 //!   cluster      a cluster without faults or variation, and the cost of some work on it
 //!   operations   the client's requests
+//!   items        DynamoDB's requests
 //!   table        each request alone and among 64 clients, compared with `table.txt`
 //!   growth       one thing is multiplied by ten, and no cost grows without a stated reason
 //! ```
 
 mod cluster;
 mod growth;
+mod items;
 mod operations;
 mod table;

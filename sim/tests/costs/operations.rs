@@ -2,6 +2,7 @@
 //! Each takes a number, which selects its key.
 
 use cluster::metadata::Conflict;
+use stormglass_client::cells::{Address, Rows, Selection};
 use stormglass_client::{Client, Item, Level, Patch, Start, Transaction};
 
 use super::cluster::{Cluster, SECOND_MICROS};
@@ -33,11 +34,13 @@ pub(super) enum Operation {
     Transaction,
     FeedPut,
     FeedPage,
+    PutCell,
+    ReadRow,
     Delete,
 }
 
 /// With their names in the table. The last removes what the others read.
-pub(super) const ALL: [(&str, Operation); 20] = [
+pub(super) const ALL: [(&str, Operation); 22] = [
     ("get", Operation::Get),
     ("get at one", Operation::GetOne),
     ("get 20 keys", Operation::GetBatch),
@@ -57,6 +60,8 @@ pub(super) const ALL: [(&str, Operation); 20] = [
     ("transaction, two keys", Operation::Transaction),
     ("put with a feed", Operation::FeedPut),
     ("feed's first page", Operation::FeedPage),
+    ("put a cell", Operation::PutCell),
+    ("read a row of cells", Operation::ReadRow),
     ("delete", Operation::Delete),
 ];
 
@@ -70,6 +75,7 @@ pub(super) async fn prepare(cluster: &mut Cluster) {
     cluster.create("registers", Conflict::Linearizable).await;
     cluster.create_documents("documents").await;
     cluster.create_with_feed("orders").await;
+    cluster.create_wide("cells").await;
     cluster.simulator.sleep_micros(2 * SECOND_MICROS).await;
     // The first transaction creates the keyspace of the records.
     cluster.run(1, 1, |client, number| Operation::Transaction.run(client, number)).await;
@@ -79,6 +85,7 @@ pub(super) async fn prepare(cluster: &mut Cluster) {
         }
         let document = format!(r#"{{"n":{number},"count":0,"text":"{}"}}"#, "x".repeat(70));
         client.keyspace("documents").put(key(number), document).await.unwrap();
+        Operation::PutCell.run(client, number).await;
     };
     cluster.run(16, KEYS, fill).await;
 }
@@ -131,6 +138,14 @@ impl Operation {
                 client.transact(Transaction::new([put("left"), put("right")])).await.unwrap();
             }
             Self::FeedPut => _ = client.keyspace("orders").put(own, VALUE).await.unwrap(),
+            Self::PutCell => {
+                let address = Address { row: own.into(), family: "f".into(), qualifier: "q".into(), timestamp: 1 };
+                client.keyspace("cells").put_cell(&address, VALUE).await.unwrap();
+            }
+            Self::ReadRow => {
+                let row = Selection::of(&Rows::One(own.into()), &[]);
+                assert_eq!(client.keyspace("cells").cells(row).await.unwrap().len(), 1);
+            }
             Self::FeedPage => {
                 let mut feed = client.keyspace("orders").watch(Start::Oldest);
                 // The first request only finds the place.

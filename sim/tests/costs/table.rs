@@ -8,11 +8,13 @@ use std::path::Path;
 use stormglass_runtime::{Simulator, run_sealed};
 
 use super::cluster::{COUNTS, Cluster, ROUND_TRIP_MICROS};
+use super::items::{self, Items};
 use super::operations::{self, KEYS, Operation};
 
 const HEADER: &str = "\
 # The cost of one request, summed over three nodes with 8 partitions, at quorum, with values of 100 bytes.
 # rounds: the latency in round trips, the client's included. sent, written: bytes on links and disks. clocks: reads of a clock.
+# DynamoDB's requests begin at a node's endpoint, and so lack the exchange with the client.
 ";
 
 const ALLOCATIONS_TOLERANCE: f64 = 0.1;
@@ -29,16 +31,34 @@ async fn table(simulator: Simulator) -> String {
             // A page of a feed is as much work as hundreds of other requests.
             let count = if operation == Operation::FeedPage { clients } else { KEYS.min(64 * clients) };
             let requests = cluster.run(clients, count, |client, number| operation.run(client, sent + number));
-            let (cost, took_micros) = cluster.measure(count, requests).await;
-            let rounds = (took_micros * clients) as f64 / (count * ROUND_TRIP_MICROS) as f64;
-            write!(text, "\n{name:<24}{clients:>8}{rounds:>8.1}").unwrap();
-            for count in cost {
-                write!(text, "{count:>12.*}", if count < 100.0 { 2 } else { 0 }).unwrap();
-            }
+            text += &row(&cluster, name, (clients, count), requests).await;
             sent += KEYS;
         }
     }
+    let items = Items::prepare(&cluster).await;
+    for (name, request) in items::ALL {
+        for clients in [1, 64] {
+            let count = KEYS.min(64 * clients);
+            let requests = cluster.run(clients, count, |_, number| items.clone().send(request(number)));
+            text += &row(&cluster, name, (clients, count), requests).await;
+        }
+    }
     text + "\n"
+}
+
+async fn row(
+    cluster: &Cluster,
+    name: &str,
+    (clients, count): (u64, u64),
+    requests: impl Future<Output = ()>,
+) -> String {
+    let (cost, took_micros) = cluster.measure(count, requests).await;
+    let rounds = (took_micros * clients) as f64 / (count * ROUND_TRIP_MICROS) as f64;
+    let mut row = format!("\n{name:<24}{clients:>8}{rounds:>8.1}");
+    for count in cost {
+        write!(row, "{count:>12.*}", if count < 100.0 { 2 } else { 0 }).unwrap();
+    }
+    row
 }
 
 fn is_same(found: &str, expected: &str) -> bool {
