@@ -172,11 +172,13 @@ pub(super) fn begin(
 pub(super) async fn finish(asking: Option<SimulatedTask<Questioner>>, is_whole: bool, load: &LoadRecord) -> Answers {
     let Some(asking) = asking else { return Answers::default() };
     let mut operator = asking.join().await.expect("operator tasks are not cancelled");
+    // The meters are last read at the end of the workload, but its backlog and the last queries outlast that.
+    let last_micros = operator.plan.workload.duration_micros.saturating_sub(1);
+    operator.silences.retain(|(during, _)| !load.is_saturated(&(during.start.min(last_micros)..during.end)));
     if is_whole {
         operator.ask_at_rest().await;
     }
-    let unexplained = operator.silences.into_iter().filter(|(during, _)| !load.is_saturated(during));
-    operator.answers.wrong.extend(unexplained.map(|(during, sentence)| (during.end, sentence)));
+    operator.answers.wrong.extend(operator.silences.into_iter().map(|(during, sentence)| (during.end, sentence)));
     operator.answers
 }
 

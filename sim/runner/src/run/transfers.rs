@@ -160,7 +160,9 @@ fn unfinished(cluster: &Cluster) -> Vec<String> {
     let filling = serving.filter_map(|(node, serving)| match (serving.filling(), serving.group()) {
         (Some(progress), _) => Some(format!("the rebuild of {node} did not finish: {progress}")),
         (None, Some(group)) if group.placement().epoch() == 0 => {
-            Some(format!("{node} was not readmitted with its new disk"))
+            // Its request may be at the end of a backlog, which a slow voter takes minutes to store.
+            let applied = cluster.nodes().filter_map(|node| status(cluster, node)).map(|status| status.applied).max();
+            Some(format!("{node} was not readmitted with its new disk by entry {}", applied.unwrap_or(0)))
         }
         // A disk that was away starts with its old placement, in which it has nothing to do.
         (None, Some(group)) if !is_serving_disk(cluster, *node, group.view().status.disk) => {
