@@ -9,6 +9,7 @@ pub(crate) enum System {
     Cluster,
     Single,
     Etcd,
+    #[cfg(feature = "mongodb")]
     Mongo,
     Valkey,
 }
@@ -18,6 +19,7 @@ impl System {
         match self {
             Self::Cluster | Self::Single => "Stormglass",
             Self::Etcd => "etcd",
+            #[cfg(feature = "mongodb")]
             Self::Mongo => "MongoDB",
             Self::Valkey => "Valkey",
         }
@@ -28,6 +30,7 @@ impl System {
             Self::Cluster => "3 nodes, synced on 2, read from 2",
             Self::Single => "1 node, synced",
             Self::Etcd => "3 members, synced on 2, linearizable reads",
+            #[cfg(feature = "mongodb")]
             Self::Mongo => "3 members, journaled on 2, majority reads from the primary",
             Self::Valkey => "1 node, appendfsync always",
         }
@@ -60,9 +63,6 @@ pub(crate) enum Load {
     SingleGet,
 }
 
-/// The number of keys of the loads that choose them at random.
-pub(crate) const KEYS: u64 = 2_000;
-
 impl Load {
     pub(crate) fn name(self) -> String {
         self.to_possible_value().expect("every load has a name").get_name().to_string()
@@ -75,7 +75,12 @@ impl Load {
             | Self::LinearizablePut
             | Self::FeedPut
             | Self::Transaction
-            | Self::FeedTransaction => &[System::Cluster, System::Etcd, System::Mongo],
+            | Self::FeedTransaction => &[
+                System::Cluster,
+                System::Etcd,
+                #[cfg(feature = "mongodb")]
+                System::Mongo,
+            ],
             Self::HttpPut | Self::Put | Self::Get | Self::HotKey => &[System::Cluster, System::Etcd],
             Self::SinglePut | Self::SingleGet => &[System::Single, System::Valkey],
         }
@@ -89,12 +94,12 @@ impl Load {
         matches!(self, Self::Transaction | Self::FeedTransaction)
     }
 
-    /// The key that a client uses, given a random number.
-    pub(crate) fn key(self, client: u64, random: u64) -> String {
+    /// The key that a client uses, given a random number below the number of keys.
+    pub(crate) fn key(self, client: u64, number: u64) -> String {
         match self {
             Self::HotKey => "hot".to_string(),
             Self::Put | Self::Get => format!("own{client:08}"),
-            _ => format!("key{:08}", random % KEYS),
+            _ => format!("key{number:08}"),
         }
     }
 }

@@ -14,6 +14,8 @@
 mod chart;
 mod loads;
 mod measure;
+#[cfg(feature = "mongodb")]
+mod mongo;
 mod report;
 mod servers;
 mod session;
@@ -26,13 +28,13 @@ use std::time::Duration;
 use clap::Parser;
 
 use self::loads::Load;
-use self::measure::{Measured, Pace, measure};
+use self::measure::{Pace, Work, fill, measure};
 use self::report::Row;
 use self::servers::{Programs, Servers};
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;
 
-/// Measures Stormglass beside etcd, MongoDB and Valkey.
+/// Measures Stormglass beside etcd and Valkey, and with `--features mongodb` beside MongoDB.
 #[derive(Debug, Parser)]
 #[command(after_help = "Example:\n  cargo group-peers --loads quorum-put,single-get --clients 64\n\n\
     Exit codes: 0 measured; 1 a server or a request failed; 2 invalid usage.")]
@@ -49,10 +51,14 @@ struct Arguments {
     /// Concurrent clients.
     #[arg(long, value_name = "N,...", value_delimiter = ',', default_value = "1,16,64", value_parser = clap::value_parser!(u64).range(1..=1_000))]
     clients: Vec<u64>,
+    /// The number of keys from which the loads choose at random.
+    #[arg(long, value_name = "N", default_value_t = 1_000_000, conflicts_with = "spike")]
+    #[arg(value_parser = clap::value_parser!(u64).range(2..=100_000_000))]
+    keys: u64,
     /// Seconds of each measurement.
-    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=3_600))]
+    #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     seconds: u64,
-    /// Measurements of each kind; the median is reported.
+    /// Measurements of throughput; the median and the spread are reported.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=100))]
     rounds: u64,
     /// Work in a new folder inside this one, on the disk to measure.
@@ -90,11 +96,13 @@ async fn compare(arguments: &Arguments) -> Result<(), Failure> {
             eprintln!("{}: {}", servers.version, system.guarantee());
             running.push(servers);
         }
+        running.extend(Servers::start_baseline(loads[0].systems()[0], &arguments.programs, &arguments.dir).await?);
         if !arguments.json {
             println!("{}", report::HEADER);
         }
         for (load, clients) in loads.iter().flat_map(|load| arguments.clients.iter().map(|clients| (*load, *clients))) {
-            for row in compare_once(&running, load, clients, arguments).await? {
+            let work = Work { load, clients, keys: arguments.keys, time: Duration::from_secs(arguments.seconds) };
+            for row in compare_once(&running, work, arguments.rounds).await? {
                 println!("{}", if arguments.json { serde_json::to_string(&row)? } else { row.to_string() });
                 rows.push(row);
             }
@@ -103,41 +111,42 @@ async fn compare(arguments: &Arguments) -> Result<(), Failure> {
     arguments.chart.as_ref().map_or(Ok(()), |file| report::chart(&rows, file))
 }
 
-/// Measures each system at full speed, and then all at one arrival rate: half of the slowest one's throughput.
-async fn compare_once(
-    running: &[Servers],
-    load: Load,
-    clients: u64,
-    arguments: &Arguments,
-) -> Result<Vec<Row>, Failure> {
-    let medians = async |pace, key: fn(&Measured) -> f64| {
-        let mut rounds = vec![Vec::new(); running.len()];
-        for _ in 0..arguments.rounds {
-            for (servers, rounds) in running.iter().zip(&mut rounds) {
-                let measured = measure(servers, load, clients, pace, Duration::from_secs(arguments.seconds)).await;
-                rounds.push(measured.map_err(|error| format!("{}: {error}", servers.version))?);
-            }
+/// Measures the systems in turn at full speed, and then once at one arrival rate: half of the slowest one's throughput.
+async fn compare_once(running: &[Servers], work: Work, rounds: u64) -> Result<Vec<Row>, Failure> {
+    let named = |servers: &Servers, error: Failure| format!("{}: {error}", servers.version);
+    for servers in running {
+        fill(servers, work).await.map_err(|error| named(servers, error))?;
+    }
+    let mut measured = vec![Vec::new(); running.len()];
+    for _ in 0..rounds {
+        for (servers, rounds) in running.iter().zip(&mut measured) {
+            rounds.push(measure(servers, work, Pace::Closed).await.map_err(|error| named(servers, error))?);
         }
-        let median = |mut rounds: Vec<Measured>| {
-            rounds.sort_by(|one, other| key(one).total_cmp(&key(other)));
-            rounds[rounds.len() / 2]
-        };
-        Ok::<Vec<Measured>, Failure>(rounds.into_iter().map(median).collect())
-    };
-    let fastest = medians(Pace::Closed, |it| it.per_second).await?;
-    let arrival_rate = (fastest.iter().map(|it| it.per_second).fold(f64::INFINITY, f64::min) / 2.0).max(1.0);
-    let paced = medians(Pace::PerSecond(arrival_rate), |it| it.p99_micros as f64).await?;
-    let row = |(index, servers): (usize, &Servers)| Row {
-        load: load.name(),
-        clients,
-        system: servers.system.name(),
-        version: servers.version.clone(),
-        per_second: fastest[index].per_second,
-        ratio: (index > 0).then(|| fastest[0].per_second / fastest[index].per_second),
-        cpu_micros: fastest[index].cpu_micros,
-        arrival_rate,
-        p50_micros: paced[index].p50_micros,
-        p99_micros: paced[index].p99_micros,
-    };
-    Ok(running.iter().enumerate().map(row).collect())
+    }
+    for rounds in &mut measured {
+        rounds.sort_by(|one, other| one.per_second.total_cmp(&other.per_second));
+    }
+    let medians: Vec<_> = measured.iter().map(|rounds| rounds[rounds.len() / 2]).collect();
+    let arrival_rate = (medians.iter().map(|median| median.per_second).fold(f64::INFINITY, f64::min) / 2.0).max(1.0);
+    let mut rows = Vec::new();
+    for (index, servers) in running.iter().enumerate() {
+        let paced =
+            measure(servers, work, Pace::PerSecond(arrival_rate)).await.map_err(|error| named(servers, error))?;
+        let (rounds, median) = (&measured[index], medians[index]);
+        rows.push(Row {
+            load: work.load.name(),
+            clients: work.clients,
+            system: servers.name,
+            version: servers.version.clone(),
+            per_second: median.per_second,
+            slowest_per_second: rounds[0].per_second,
+            fastest_per_second: rounds[rounds.len() - 1].per_second,
+            ratio: (index > 0).then(|| medians[0].per_second / median.per_second),
+            cpu_micros: median.cpu_micros,
+            arrival_rate,
+            p50_micros: paced.p50_micros,
+            p99_micros: paced.p99_micros,
+        });
+    }
+    Ok(rows)
 }

@@ -5,18 +5,28 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use engine::world::Rng;
 use hdrhistogram::Histogram;
+use stormglass_world::Rng;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 use crate::Failure;
-use crate::loads::{KEYS, Load};
+use crate::loads::Load;
 use crate::servers::Servers;
 use crate::session::Session;
 
-/// The clients that write the keys before they are read.
-const FILLERS: u64 = 32;
+/// The clients that write the keys before they are read, and the keys of each request. etcd takes 128.
+const FILLERS: u64 = 4;
+const FILLED_AT_ONCE: u64 = 100;
+
+/// What the clients of one measurement do.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Work {
+    pub(crate) load: Load,
+    pub(crate) clients: u64,
+    pub(crate) keys: u64,
+    pub(crate) time: Duration,
+}
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Pace {
@@ -40,22 +50,14 @@ pub(crate) fn value(random: u64) -> String {
     format!("{random:v<100x}")
 }
 
-pub(crate) async fn measure(
-    servers: &Servers,
-    load: Load,
-    clients: u64,
-    pace: Pace,
-    time: Duration,
-) -> Result<Measured, Failure> {
-    if matches!(load, Load::QuorumGet | Load::SingleGet) && !servers.is_filled.swap(true, Ordering::Relaxed) {
-        fill(servers, load).await?;
-    }
+pub(crate) async fn measure(servers: &Servers, work: Work, pace: Pace) -> Result<Measured, Failure> {
+    let Work { load, clients, time, .. } = work;
     let (mut opening, mut running) = (JoinSet::new(), JoinSet::new());
     for client in 0..clients {
         let mut session = Session::open(servers, load, client).await?;
         // The first request opens the connection.
         opening.spawn(async move {
-            session.put(&load.key(client, client), &value(client)).await.map(|()| (client, session))
+            session.put(&load.key(client, client % work.keys), &value(client)).await.map(|()| (client, session))
         });
     }
     let sessions = opening.join_all().await.into_iter().collect::<Result<Vec<_>, _>>()?;
@@ -66,7 +68,7 @@ pub(crate) async fn measure(
     };
     for (client, session) in sessions {
         let first = began + gap.unwrap_or_default().mul_f64(client as f64 / clients as f64);
-        running.spawn(send(session, (load, client), (first, began + time), gap));
+        running.spawn(send(session, (work, client), (first, began + time), gap));
     }
     let mut all = Histogram::<u64>::new(3)?;
     for latencies in running.join_all().await {
@@ -82,7 +84,7 @@ pub(crate) async fn measure(
 
 async fn send(
     mut session: Session,
-    (load, client): (Load, u64),
+    (Work { load, keys, .. }, client): (Work, u64),
     (mut due, until): (Instant, Instant),
     gap: Option<Duration>,
 ) -> Result<Histogram<u64>, Failure> {
@@ -95,11 +97,11 @@ async fn send(
             sleep_until(due).await;
             began = Instant::now();
         }
-        let key = load.key(client, rng.next_u64());
+        let key = load.key(client, rng.next_u64() % keys);
         if load.is_read() {
             session.get(&key).await?
         } else if load.is_transaction() {
-            let other = std::iter::repeat_with(|| load.key(client, rng.next_u64())).find(|other| *other != key);
+            let other = std::iter::repeat_with(|| load.key(client, rng.next_u64() % keys)).find(|other| *other != key);
             session.put_both([&key, &other.unwrap_or_default()], &value(rng.next_u64())).await?
         } else {
             session.put(&key, &value(rng.next_u64())).await?
@@ -110,13 +112,19 @@ async fn send(
     Ok(latencies)
 }
 
-async fn fill(servers: &Servers, load: Load) -> Result<(), Failure> {
+/// Gives every key a value, if the load reads random keys and that has not been done.
+pub(crate) async fn fill(servers: &Servers, Work { load, keys, .. }: Work) -> Result<(), Failure> {
+    if !matches!(load, Load::QuorumGet | Load::SingleGet) || servers.is_filled.swap(true, Ordering::Relaxed) {
+        return Ok(());
+    }
+    eprintln!("{}: writing {keys} keys", servers.version);
     let mut fillers = JoinSet::new();
     for client in 0..FILLERS {
         let mut session = Session::open(servers, load, client).await?;
         fillers.spawn(async move {
-            for key in (client..KEYS).step_by(FILLERS as usize) {
-                session.put(&load.key(client, key), &value(key)).await?;
+            for first in (client * FILLED_AT_ONCE..keys).step_by((FILLERS * FILLED_AT_ONCE) as usize) {
+                let numbers = first..keys.min(first + FILLED_AT_ONCE);
+                session.put_all(numbers.map(|number| (load.key(client, number), value(number))).collect()).await?;
             }
             Ok(())
         });

@@ -1,6 +1,7 @@
 //! The results, as a table of 80 columns, as JSON and as a chart.
 //!
-//! A ratio is the throughput of Stormglass divided by that of the row's system.
+//! A ratio is the throughput of Stormglass divided by that of the row's system. The spread is the difference between the
+//! fastest and the slowest round, as a share of the median.
 
 use std::fmt;
 use std::path::Path;
@@ -10,7 +11,7 @@ use serde::Serialize;
 use crate::Failure;
 use crate::chart::{Bar, draw};
 
-pub(crate) const HEADER: &str = "load       clients system        ops/s  ratio  CPU us  at ops/s  p50 us  p99 us";
+pub(crate) const HEADER: &str = "load           clients system       ops/s spread  ratio CPU us at ops/s  p99 us";
 
 #[derive(Debug, Serialize)]
 pub(crate) struct Row {
@@ -19,6 +20,8 @@ pub(crate) struct Row {
     pub(crate) system: &'static str,
     pub(crate) version: String,
     pub(crate) per_second: f64,
+    pub(crate) slowest_per_second: f64,
+    pub(crate) fastest_per_second: f64,
     pub(crate) ratio: Option<f64>,
     pub(crate) cpu_micros: f64,
     /// The rate at which the latencies were measured.
@@ -29,10 +32,11 @@ pub(crate) struct Row {
 
 impl fmt::Display for Row {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { load, clients, system, per_second, cpu_micros, arrival_rate, p50_micros, p99_micros, .. } = self;
+        let Self { load, clients, system, per_second, cpu_micros, arrival_rate, p99_micros, .. } = self;
+        let spread = 100.0 * (self.fastest_per_second - self.slowest_per_second) / per_second;
         let ratio = self.ratio.map(|ratio| format!("{ratio:.2}")).unwrap_or_default();
-        write!(formatter, "{load:<11}{clients:>7} {system:<11}{per_second:>8.0}{ratio:>7}{cpu_micros:>8.0}")?;
-        write!(formatter, "{arrival_rate:>10.0}{p50_micros:>8}{p99_micros:>8}")
+        write!(formatter, "{load:<17}{clients:>5} {system:<10}{per_second:>8.0}{spread:>6.0}%{ratio:>7}")?;
+        write!(formatter, "{cpu_micros:>7.0}{arrival_rate:>9.0}{p99_micros:>8}")
     }
 }
 

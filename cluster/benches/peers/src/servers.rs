@@ -9,12 +9,11 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-use mongodb::bson::doc;
 use tokio::sync::OnceCell;
 
 use crate::Failure;
 use crate::loads::{Load, System};
-use crate::session::{LINEARIZABLE, Session, WITH_FEED};
+use crate::session::{Connections, LINEARIZABLE, Session, WITH_FEED};
 
 const START: Duration = Duration::from_secs(60);
 
@@ -27,10 +26,14 @@ pub(crate) struct Programs {
     /// The program to measure.
     #[arg(long, value_name = "FILE", default_value = "target/release/stormglass")]
     stormglass: PathBuf,
+    /// Also measure this build of Stormglass, such as the last release.
+    #[arg(long, value_name = "FILE", conflicts_with = "spike")]
+    baseline: Option<PathBuf>,
     /// On Debian: apt-get install etcd-server.
     #[arg(long, value_name = "FILE", default_value = "etcd")]
     etcd: PathBuf,
     /// From the conda-forge package mongodb.
+    #[cfg(feature = "mongodb")]
     #[arg(long, value_name = "FILE", default_value = "mongod")]
     mongod: PathBuf,
     /// From the conda-forge package valkey-server.
@@ -47,6 +50,8 @@ pub(crate) struct Programs {
 /// A running system. Dropping it kills its processes and, unless it failed to start, removes their folder.
 pub(crate) struct Servers {
     pub(crate) system: System,
+    /// What the table calls it.
+    pub(crate) name: &'static str,
     pub(crate) version: String,
     pub(crate) addresses: Vec<String>,
     /// The HTTP addresses of Stormglass, or the peer addresses of etcd.
@@ -55,7 +60,7 @@ pub(crate) struct Servers {
     pub(crate) endpoints: Vec<String>,
     /// Whether every random key has a value.
     pub(crate) is_filled: AtomicBool,
-    mongo: OnceCell<mongodb::Client>,
+    connections: OnceCell<Connections>,
     program: PathBuf,
     folder: PathBuf,
     processes: Vec<Child>,
@@ -64,30 +69,51 @@ pub(crate) struct Servers {
 
 impl Servers {
     pub(crate) async fn start(system: System, programs: &Programs, parent: &Path) -> Result<Self, Failure> {
-        let (program, count) = match system {
-            System::Cluster => (&programs.stormglass, 3),
-            System::Single => (&programs.stormglass, 1),
-            System::Etcd => (&programs.etcd, 3),
-            System::Mongo => (&programs.mongod, 3),
-            System::Valkey => (&programs.valkey, 1),
+        let program = match system {
+            System::Cluster | System::Single => &programs.stormglass,
+            System::Etcd => &programs.etcd,
+            #[cfg(feature = "mongodb")]
+            System::Mongo => &programs.mongod,
+            System::Valkey => &programs.valkey,
         };
+        Self::start_program(system, (system.name(), program), programs, parent).await
+    }
+
+    /// Starts the other build of Stormglass, if there is one.
+    pub(crate) async fn start_baseline(
+        system: System,
+        programs: &Programs,
+        parent: &Path,
+    ) -> Result<Option<Self>, Failure> {
+        let Some(program) = &programs.baseline else { return Ok(None) };
+        Self::start_program(system, ("baseline", program), programs, parent).await.map(Some)
+    }
+
+    async fn start_program(
+        system: System,
+        (name, program): (&'static str, &Path),
+        programs: &Programs,
+        parent: &Path,
+    ) -> Result<Self, Failure> {
+        let count = if matches!(system, System::Single | System::Valkey) { 1 } else { 3 };
         let version = output(program, &["--version"])?;
         let number =
             version.split([' ', '=', '\n']).map(|word| word.trim_start_matches('v')).find(|word| word.contains('.'));
-        let version = format!("{} {}", system.name(), number.unwrap_or_default());
-        let folder = std::path::absolute(parent)?.join(format!("{system:?}-{}", std::process::id()));
+        let version = format!("{name} {}", number.unwrap_or_default());
+        let folder = std::path::absolute(parent)?.join(format!("{name}-{system:?}-{}", std::process::id()));
         fs::create_dir_all(parent).and_then(|()| fs::create_dir(&folder))?;
         let mut addresses = free_addresses(3 * count)?;
         let endpoints = addresses.split_off(2 * count);
-        let (others, program, is_filled) = (addresses.split_off(count), program.clone(), AtomicBool::new(false));
+        let (others, program, is_filled) = (addresses.split_off(count), program.to_path_buf(), AtomicBool::new(false));
         let mut servers = Self {
             system,
+            name,
             version,
             addresses,
             others,
             endpoints,
             is_filled,
-            mongo: OnceCell::new(),
+            connections: OnceCell::new(),
             program,
             folder,
             processes: Vec::new(),
@@ -136,6 +162,7 @@ impl Servers {
                     .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer, "--data-dir"])
                     .arg(data)
             }
+            #[cfg(feature = "mongodb")]
             System::Mongo => command
                 .args(["--replSet", "peers", "--bind_ip", "127.0.0.1", "--port", port, "--nounixsocket", "--dbpath"])
                 .arg(data),
@@ -151,13 +178,9 @@ impl Servers {
 
     /// Waits until a write through every member succeeds.
     async fn form(&self) -> Result<(), Failure> {
+        #[cfg(feature = "mongodb")]
         if self.system == System::Mongo {
-            let members: Vec<_> =
-                (0..).zip(&self.addresses).map(|(id, host)| doc! { "_id": id, "host": host }).collect();
-            let direct = format!("mongodb://{}/?directConnection=true", self.addresses[0]);
-            let admin = mongodb::Client::with_uri_str(direct).await?.database("admin");
-            let initiate = doc! { "replSetInitiate": { "_id": "peers", "members": members } };
-            retry(async || Ok(admin.run_command(initiate.clone()).await.map(drop)?)).await?;
+            retry(async || crate::mongo::Mongo::initiate(&self.addresses).await).await?;
         }
         for client in 0..self.addresses.len() as u64 {
             retry(async || Session::open(self, Load::QuorumPut, client).await?.put("ready", "yes").await).await?;
@@ -175,11 +198,8 @@ impl Servers {
         Ok(())
     }
 
-    /// The client of a replica set. Sessions share it, and it opens a connection for each request in flight.
-    pub(crate) async fn mongo(&self) -> Result<&mongodb::Client, Failure> {
-        let options = "replicaSet=peers&w=majority&journal=true&readConcernLevel=majority&maxPoolSize=1000";
-        let uri = format!("mongodb://{}/?{options}", self.addresses.join(","));
-        Ok(self.mongo.get_or_try_init(|| mongodb::Client::with_uri_str(uri)).await?)
+    pub(crate) async fn connections(&self) -> Result<&Connections, Failure> {
+        self.connections.get_or_try_init(|| Connections::open(self.system, &self.addresses)).await
     }
 
     /// The most memory that any of its processes has had.

@@ -1,29 +1,24 @@
 //! One client of a system, through that system's usual Rust library.
 //!
-//! Clients are spread over the members of Stormglass and etcd. MongoDB's driver sends everything to the primary.
+//! As in an application, all clients share the library's connections. Stormglass sends each request to a replica of its key, and
+//! clients are spread over the members of etcd.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use cluster::client::{Client, Item, Transaction};
-use cluster::coordinator::Level;
-use cluster::metadata::{Answer, Command, Request};
-use cluster::world::ClientId;
-use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
-use engine::world::World;
-use engine::world::real::RealWorld;
-use etcd_client::{Txn, TxnOp};
+use etcd_client::{KvClient, Txn, TxnOp};
 use http_body_util::BodyExt;
 use hyper::client::conn::http1::{self, SendRequest};
-use mongodb::Collection;
-use mongodb::bson::{Document, doc};
-use mongodb::error::TRANSIENT_TRANSACTION_ERROR;
 use redis::AsyncCommands;
 use redis::aio::MultiplexedConnection;
+use stormglass_client::{BatchPut, Client, Item, Transaction};
+use stormglass_metadata::Answer;
+use stormglass_metadata::command::{Command, Request};
 use tokio::net::TcpStream;
 
 use crate::Failure;
 use crate::loads::{Load, System};
+#[cfg(feature = "mongodb")]
+use crate::mongo::Mongo;
 use crate::servers::Servers;
 
 /// The name of the linearizable keyspace.
@@ -32,52 +27,81 @@ pub(crate) const LINEARIZABLE: &str = "linearizable";
 /// The name of one with a change feed.
 pub(crate) const WITH_FEED: &str = "with-feed";
 
-const TIMEOUT: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// What the clients of one system share.
+pub(crate) enum Connections {
+    Stormglass(Client),
+    Etcd(Vec<KvClient>),
+    #[cfg(feature = "mongodb")]
+    Mongo(Mongo),
+    Valkey(MultiplexedConnection),
+}
+
+impl Connections {
+    pub(crate) async fn open(system: System, addresses: &[String]) -> Result<Self, Failure> {
+        let first = addresses[0].as_str();
+        Ok(match system {
+            System::Cluster | System::Single => {
+                Self::Stormglass(Client::builder().timeout(TIMEOUT).connect(first).await?)
+            }
+            System::Etcd => {
+                let mut members = Vec::new();
+                for address in addresses {
+                    members.push(etcd_client::Client::connect([address], None).await?.kv_client());
+                }
+                Self::Etcd(members)
+            }
+            #[cfg(feature = "mongodb")]
+            System::Mongo => Self::Mongo(Mongo::connect(addresses).await?),
+            System::Valkey => {
+                Self::Valkey(redis::Client::open(format!("redis://{first}"))?.get_multiplexed_async_connection().await?)
+            }
+        })
+    }
+}
 
 pub(crate) enum Session {
     /// With its keyspace.
-    Keys(Box<Client<RealClusterWorld>>, &'static str),
-    Settings(Box<Client<RealClusterWorld>>),
+    Keys(Client, &'static str),
+    Settings(Client),
     /// With the node's address.
     Http(SendRequest<String>, String),
-    Etcd(Box<etcd_client::KvClient>),
-    Mongo(Collection<Document>),
+    Etcd(Box<KvClient>),
+    #[cfg(feature = "mongodb")]
+    Mongo(Mongo),
     Valkey(MultiplexedConnection),
 }
 
 impl Session {
     pub(crate) async fn open(servers: &Servers, load: Load, client: u64) -> Result<Self, Failure> {
         let member = client as usize % servers.addresses.len();
-        let address = &servers.addresses[member];
-        Ok(match (servers.system, load) {
-            (System::Etcd, _) => Self::Etcd(Box::new(etcd_client::Client::connect([address], None).await?.kv_client())),
-            (System::Valkey, _) => Self::Valkey(
-                redis::Client::open(format!("redis://{address}"))?.get_multiplexed_async_connection().await?,
-            ),
-            (System::Mongo, _) => Self::Mongo(servers.mongo().await?.database("peers").collection("keys")),
-            (_, Load::HttpPut) => {
+        Ok(match (servers.connections().await?, load) {
+            (Connections::Etcd(members), _) => Self::Etcd(Box::new(members[member].clone())),
+            (Connections::Valkey(connection), _) => Self::Valkey(connection.clone()),
+            #[cfg(feature = "mongodb")]
+            (Connections::Mongo(mongo), _) => Self::Mongo(mongo.clone()),
+            (Connections::Stormglass(_), Load::HttpPut) => {
                 Self::Http(connect_http(&servers.others[member]).await?, servers.others[member].clone())
             }
-            (_, Load::Put | Load::Get) => Self::Settings(Box::new(connect(address).await?)),
-            _ => {
+            (Connections::Stormglass(client), Load::Put | Load::Get) => Self::Settings(client.clone()),
+            (Connections::Stormglass(client), _) => {
                 let keyspace = match load {
                     Load::HotKey | Load::LinearizablePut | Load::Transaction => LINEARIZABLE,
                     Load::FeedPut | Load::FeedTransaction => WITH_FEED,
                     _ => "",
                 };
-                Self::Keys(Box::new(connect(address).await?.in_keyspace(keyspace)), keyspace)
+                Self::Keys(client.keyspace(keyspace), keyspace)
             }
         })
     }
 
     pub(crate) async fn put(&mut self, key: &str, value: &str) -> Result<(), Failure> {
         match self {
-            Self::Keys(client, _) => {
-                client.put(key.to_string().into(), value.to_string().into(), Level::Quorum, TIMEOUT).await.result?;
-            }
+            Self::Keys(client, _) => drop(client.put(key, value).await?),
             Self::Settings(client) => {
                 let set = Command::Set { name: key.to_string(), value: Some(value.to_string()), expected: None };
-                client.metadata(&Request::Change(set), TIMEOUT).await?;
+                client.requester().administer(Request::Change(set), TIMEOUT).await?;
             }
             Self::Http(sender, host) => {
                 let request =
@@ -90,10 +114,33 @@ impl Session {
                 }
             }
             Self::Etcd(client) => drop(client.put(key, value, None).await?),
-            Self::Mongo(keys) => {
-                drop(keys.replace_one(doc! { "_id": key }, doc! { "value": value }).upsert(true).await?)
-            }
+            #[cfg(feature = "mongodb")]
+            Self::Mongo(mongo) => mongo.put(key, value).await?,
             Self::Valkey(connection) => connection.set::<_, _, ()>(key, value).await?,
+        }
+        Ok(())
+    }
+
+    /// Writes keys and values in the system's fastest way.
+    pub(crate) async fn put_all(&mut self, rows: Vec<(String, String)>) -> Result<(), Failure> {
+        match self {
+            Self::Keys(client, _) => {
+                for written in
+                    client.write_batch(rows.into_iter().map(|(key, value)| BatchPut::new(key, value))).await?
+                {
+                    written?;
+                }
+            }
+            Self::Etcd(client) => {
+                let puts: Vec<_> = rows.into_iter().map(|(key, value)| TxnOp::put(key, value, None)).collect();
+                client.txn(Txn::new().and_then(puts)).await?;
+            }
+            Self::Valkey(connection) => connection.mset::<_, _, ()>(&rows).await?,
+            _ => {
+                for (key, value) in rows {
+                    self.put(&key, &value).await?;
+                }
+            }
         }
         Ok(())
     }
@@ -103,32 +150,13 @@ impl Session {
         match self {
             Self::Keys(client, keyspace) => {
                 let items = keys.map(|key| Item::put(*keyspace, key.to_string(), value.to_string()));
-                client.transact(&Transaction::new(items), TIMEOUT).await?.committed()?;
+                client.transact(Transaction::new(items)).await?;
             }
             Self::Etcd(client) => {
                 drop(client.txn(Txn::new().and_then(keys.map(|key| TxnOp::put(key, value, None)))).await?)
             }
-            Self::Mongo(collection) => {
-                let mut session = collection.client().start_session().await?;
-                loop {
-                    session.start_transaction().await?;
-                    let mut written = Ok(());
-                    for key in keys {
-                        let put = collection.replace_one(doc! { "_id": key }, doc! { "value": value }).upsert(true);
-                        if written.is_ok() {
-                            written = put.session(&mut session).await.map(drop);
-                        }
-                    }
-                    match written {
-                        Ok(()) => break session.commit_transaction().await?,
-                        // It has met another transaction.
-                        Err(error) if error.contains_label(TRANSIENT_TRANSACTION_ERROR) => {
-                            session.abort_transaction().await?
-                        }
-                        Err(error) => return Err(error.into()),
-                    }
-                }
-            }
+            #[cfg(feature = "mongodb")]
+            Self::Mongo(mongo) => mongo.put_both(keys, value).await?,
             _ => unreachable!("no other system runs transactions"),
         }
         Ok(())
@@ -137,28 +165,20 @@ impl Session {
     /// Reads a key, which must have a value.
     pub(crate) async fn get(&mut self, key: &str) -> Result<(), Failure> {
         let is_found = match self {
-            Self::Keys(client, _) => {
-                client.get(key.to_string().into(), Level::Quorum, TIMEOUT).await.result?.value.is_some()
-            }
+            Self::Keys(client, _) => client.get(key).await?.is_some(),
             Self::Settings(client) => {
                 let request = Request::Read { prefix: format!("setting/{key}"), after: String::new(), stale: false };
-                matches!(client.metadata(&request, TIMEOUT).await?, Answer::Documents { documents, .. } if !documents.is_empty())
+                let answer = client.requester().administer(request, TIMEOUT).await?;
+                matches!(answer, Answer::Documents { documents, .. } if !documents.is_empty())
             }
             Self::Http(..) => unreachable!("no load reads over HTTP"),
             Self::Etcd(client) => !client.get(key, None).await?.kvs().is_empty(),
-            Self::Mongo(keys) => keys.find_one(doc! { "_id": key }).await?.is_some(),
+            #[cfg(feature = "mongodb")]
+            Self::Mongo(mongo) => mongo.has(key).await?,
             Self::Valkey(connection) => connection.get::<_, Option<Vec<u8>>>(key).await?.is_some(),
         };
         if is_found { Ok(()) } else { Err(format!("{key} has no value").into()) }
     }
-}
-
-async fn connect(address: &str) -> Result<Client<RealClusterWorld>, Failure> {
-    let world = RealWorld::new();
-    let identity = ClientId(world.rng("client").next_u64());
-    let network = TcpNetwork::client(identity, BTreeMap::new(), TcpSettings::new(0, world.rng("reconnect")));
-    let node = network.dial(address).await.map_err(|error| format!("{address}: {error}"))?;
-    Ok(Client::new(RealClusterWorld::new(world, network), node))
 }
 
 pub(crate) async fn connect_http(address: &str) -> Result<SendRequest<String>, Failure> {

@@ -5,12 +5,10 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
-use cluster::client::Pool;
-use cluster::coordinator::Level;
-use cluster::world::real::RealClusterWorld;
 use http_body_util::BodyExt;
 use hyper::client::conn::http1::SendRequest;
 use serde_json::json;
+use stormglass_client::Client;
 
 use crate::Failure;
 use crate::loads::System;
@@ -66,7 +64,7 @@ pub(super) struct Sender {
 }
 
 enum Target {
-    Keys { pool: Pool<RealClusterWorld>, keyspace: &'static str },
+    Keys(Client),
     Table(Vec<Endpoint>),
     Etcd(Vec<etcd_client::KvClient>),
 }
@@ -75,9 +73,9 @@ impl Sender {
     pub(super) async fn open(servers: &Servers, traffic: Traffic) -> Result<Self, Failure> {
         let target = match traffic {
             Traffic::Quorum | Traffic::Linearizable => {
-                let (world, node) = RealClusterWorld::connect(&servers.addresses[0]).await?;
+                let client = Client::builder().timeout(TIMEOUT).connect(servers.addresses[0].as_str()).await?;
                 let keyspace = if traffic == Traffic::Linearizable { LINEARIZABLE } else { "" };
-                Target::Keys { pool: Pool::new(world, node, &[]), keyspace }
+                Target::Keys(client.keyspace(keyspace))
             }
             Traffic::Dynamodb => {
                 let endpoints: Vec<_> = servers.endpoints.iter().map(|address| Endpoint::new(address)).collect();
@@ -113,14 +111,11 @@ impl Sender {
         let key = format!("key{:08}", number % KEYS);
         let value = value(number);
         match &self.target {
-            Target::Keys { pool, keyspace } => {
-                let mut client = pool.client().in_keyspace(*keyspace);
-                Ok(match client.put(key.into(), value.into(), Level::Quorum, TIMEOUT).await.result {
-                    Ok(_) => Outcome::Served,
-                    Err(failure) if failure.unknown => Outcome::Unknown,
-                    Err(_) => Outcome::Refused,
-                })
-            }
+            Target::Keys(client) => Ok(match client.put(key, value).await {
+                Ok(_) => Outcome::Served,
+                Err(error) if error.is_unknown() => Outcome::Unknown,
+                Err(_) => Outcome::Refused,
+            }),
             Target::Table(endpoints) => {
                 let put = format!(r#"{{"TableName":"items","Item":{{"k":{{"S":"{key}"}},"v":{{"S":"{value}"}}}}}}"#);
                 endpoints[number as usize % endpoints.len()].call("PutItem", put).await
