@@ -225,12 +225,17 @@ fn many_reads_without_a_write_get_level_0_compacted() {
             db.write(db.batch().put("a", "value").put("z", "value")).await.expect("a write");
             db.flush().await.expect("a flush");
         }
-        for (reads, runs) in [(10_000, 3), (400_000, 0)] {
+        for (reads, runs) in [(10_000, 3), (400_000, 1)] {
             for _ in 0..reads {
                 assert_eq!(db.get(b"missing").await.expect("a read"), None);
             }
             settle().await;
-            assert_eq!(db.statistics().levels[0].runs, runs, "after {reads} more reads");
+            let levels = db.statistics().levels;
+            assert_eq!(
+                levels.iter().map(|level| level.runs).sum::<u64>(),
+                runs,
+                "after {reads} more reads: {levels:?}"
+            );
         }
     });
 }
