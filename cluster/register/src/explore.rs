@@ -298,7 +298,7 @@ const THREE_WAYS: &[Role] = &[leader(1, 10, &[50]), leader(2, 20, &[21]), per_ke
 const THREE_LEADERS: &[Role] = &[leader(1, 10, &[50]), leader(2, 20, &[40]), leader(3, 30, &[31])];
 const THREE_EPOCHS: &[Role] =
     &[leader(1, 30, &[50]), Role { epoch: 2, ..leader(2, 20, &[21]) }, Role { epoch: 2, ..per_key(3, &[5]) }];
-const PER_KEY_IN_TWO_EPOCHS: &[Role] = &[per_key(1, &[20]), Role { epoch: 2, ..per_key(2, &[10]) }];
+const PER_KEY_IN_TWO_EPOCHS: &[Role] = &[per_key(1, &[20]), Role { epoch: 2, ..per_key(2, &[10, 30]) }];
 
 #[test]
 fn no_chosen_write_is_lost_in_any_order_of_events() {
