@@ -2,8 +2,8 @@
 //!
 //! ```text
 //!   a put or a delete ───────────────────────────────────────────────────▶ write
-//!   an update ─────────────────────────────────────────────────╮
-//!   a condition, or the old item is wanted ─▶ read, decide, compare-and-set ─▶ others write the item too ─▶ its proposer decides
+//!   an update ───────────────────────────────────────────────────────────────────────────────────────────────▶ its proposer decides
+//!   a condition, or an image is wanted ─────▶ read, decide, compare-and-set ─▶ others write the item too ─▶ its proposer decides
 //! ```
 //!
 //! A proposer takes all waiting changes of an item in one ballot, so they never conflict. Reading first is cheaper for a condition that
@@ -85,7 +85,7 @@ impl Mutation {
             return store.write(self.write(&images, None)).await.map(|_| images);
         }
         store.authorize(self.need())?;
-        let reads_first = self.draft.verb != Verb::Update || wanted == Returned::OldValue;
+        let reads_first = self.draft.verb != Verb::Update || wanted != Returned::Nothing;
         if reads_first
             && store.supports(Feature::ItemChanges)
             && let Some(_turn) = call.shared.locks.try_take(self.address.clone()).await
