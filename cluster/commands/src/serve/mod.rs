@@ -28,6 +28,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Recovery;
+use stormglass_help::BUILD;
 use stormglass_node::node::{Node, usual_backups_folder};
 use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::real::RealClusterWorld;
@@ -87,7 +88,6 @@ async fn run(settings: &Settings) -> Result<ExitCode, Failed> {
     if settings.config.end_with_input {
         signals.listen_to_input().map_err(unheard)?;
     }
-    tracing::info!("{} starts, version {}", settings.config.node.node, stormglass_help::BUILD);
     settings.warnings().into_iter().for_each(|warning| tracing::warn!("{warning}"));
     check::unusable_backups(&settings.config).into_iter().for_each(|warning| tracing::warn!("{warning}"));
     let connections_max = descriptors::connections_per_port();
@@ -161,12 +161,16 @@ async fn open(
     }
     node.set_initial_members(file.initial_members.keys().copied().collect());
     node.set_reopenings(opening.reopenings);
-    node.set_build(stormglass_help::BUILD);
+    node.set_build(BUILD);
     if file.is_advertised {
         node.advertise();
         tracing::info!("{name} advertises {address}");
     }
-    tracing::info!("{name} serves on {listen}, data in {}; {}", data.display(), recovered(node.recovery()));
+    tracing::info!(
+        "{name} serves on {listen}, data in {}; {}; version {BUILD}",
+        data.display(),
+        recovered(node.recovery())
+    );
     let mut monitor = Watch::default();
     let search = former_cluster::search(&node, name, &file.initial_members);
     let serving = async { tokio::join!(node.serve(), monitor.run(&node), search).0 };
