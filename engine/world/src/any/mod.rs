@@ -115,7 +115,7 @@ impl AnyClusterWorld {
         Self(Arc::new(ClusterParts { network, world: AnyWorld::new(world) }))
     }
 
-    /// Starts a task that serves requests. Nobody joins it, and it [reads the clock once in each poll](AnyClock::read_once_per_poll).
+    /// Starts a task that serves requests. It is detached, and it [reads the clock once in each poll](AnyClock::read_once_per_poll).
     #[doc(hidden)]
     pub fn spawn_request(&self, name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
         self.tasks().spawn_detached(name, self.clock().read_once_per_poll(future));
