@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use stormglass_world::Instant;
+use stormglass_world::{Instant, probe};
 use tokio::sync::Notify;
 
 use crate::world::NodeId;
@@ -23,6 +23,9 @@ const ROUNDS_TO_CLEAR: u32 = 24;
 /// A node whose control lane is quick may only be draining a backlog. It must be late in this many rounds in a row.
 const ROUNDS_TO_FIND_BUSY: u32 = 14;
 
+/// A node that answered nothing was down, and not slow. It gets its roles back once it was on time in this many rounds.
+const ROUNDS_TO_RETURN: u32 = 2;
+
 /// How long a peer's report counts.
 const REPORT_LIFETIME: Duration = Duration::from_secs(5);
 
@@ -36,10 +39,18 @@ const STALLS_TO_FIND: u32 = 3;
 struct Lateness {
     data: u32,
     control: u32,
+    /// It replied to nothing at all, not even late.
+    silent: u32,
 }
 
 fn in_last(rounds: u32, late: u32) -> u32 {
     (late & ((1 << rounds) - 1)).count_ones()
+}
+
+/// The number of separate series of set bits in the last `ROUNDS_TO_CLEAR`.
+fn episodes(rounds: u32) -> u32 {
+    let rounds = rounds & ((1 << ROUNDS_TO_CLEAR) - 1);
+    (rounds & !(rounds >> 1)).count_ones()
 }
 
 impl Lateness {
@@ -52,11 +63,18 @@ impl Lateness {
             || in_last(ROUNDS_TO_FIND_BUSY, self.data) == ROUNDS_TO_FIND_BUSY
     }
 
+    /// Whether one outage, which has ended, explains all its lateness. The rounds at both ends of it may have had replies.
+    fn has_returned(self) -> bool {
+        let outage = self.silent << 1 | self.silent | self.silent >> 1;
+        episodes(self.silent) == 1
+            && in_last(ROUNDS_TO_CLEAR, self.silent) + 2 >= ROUNDS_TO_FIND / 2
+            && in_last(ROUNDS_TO_CLEAR, self.control & !outage) == 0
+            && in_last(ROUNDS_TO_RETURN, self.control) == 0
+    }
+
     /// Bursts of large rows stall only the data connection.
     fn is_recurring(self) -> bool {
-        let either = self.data | self.control;
-        let beginnings = either & !(either >> 1);
-        in_last(ROUNDS_TO_CLEAR, beginnings) >= STALLS_TO_FIND && in_last(ROUNDS_TO_CLEAR, self.control) > 0
+        episodes(self.data | self.control) >= STALLS_TO_FIND && in_last(ROUNDS_TO_CLEAR, self.control) > 0
     }
 }
 
@@ -76,12 +94,14 @@ impl Survey {
     }
 
     /// Records a round. A peer without a latency has not answered. Nodes that were not asked are forgotten.
-    /// `bypassing` has the latencies of probes that do not queue behind data.
+    /// `bypassing` has the latencies of probes that do not queue behind data, and `silent` the peers that have replied to nothing since
+    /// the last round.
     pub(crate) fn record(
         &mut self,
         majority: Duration,
         latencies: &BTreeMap<NodeId, Option<Duration>>,
         bypassing: &BTreeMap<NodeId, Duration>,
+        silent: &[NodeId],
     ) {
         let limit = self.limit(majority);
         self.majorities.push_front(majority);
@@ -92,6 +112,11 @@ impl Survey {
             let late = self.late.entry(*node).or_default();
             late.data = late.data << 1 | u32::from(is_late(*latency));
             late.control = late.control << 1 | u32::from(is_late(bypassing.get(node).copied()));
+            late.silent = late.silent << 1 | u32::from(silent.contains(node));
+            if self.slow.contains(node) && late.has_returned() {
+                probe("slow nodes: a node returns from an outage");
+                *late = Lateness { silent: late.silent, ..Lateness::default() };
+            }
         }
         let clear = self.late.values().filter(|late| late.is_clear(ROUNDS_TO_CLEAR)).count();
         let is_slow = |node, late: Lateness| {
@@ -172,6 +197,7 @@ mod tests {
                 fast,
                 &[(NodeId(2), Some(fast)), (NodeId(3), Some(slow))].into(),
                 &[(NodeId(2), fast), (NodeId(3), slow)].into(),
+                &[],
             );
         }
         assert!(!survey.slow.contains(&NodeId(2)));
@@ -187,11 +213,30 @@ mod tests {
     }
 
     #[test]
+    fn a_node_gets_its_roles_back_soon_after_one_outage_but_not_after_two() {
+        let survey = &mut Survey::default();
+        let quick = Duration::from_millis(1);
+        let latencies = [(NodeId(2), Some(quick)), (NodeId(3), None)].into();
+        for is_repeated in [false, true] {
+            for _ in 0..6 {
+                survey.record(quick, &latencies, &[(NodeId(2), quick)].into(), &[NodeId(3)]);
+            }
+            assert!(is_slow_after(survey, ROUNDS_TO_RETURN - 1, [1, 1]));
+            assert_eq!(is_slow_after(survey, 1, [1, 1]), is_repeated);
+        }
+    }
+
+    #[test]
     fn a_short_backlog_does_not_make_a_node_slow() {
         let mut survey = Survey::default();
         let quick = Duration::from_millis(1);
         for round in 1..=ROUNDS_TO_FIND_BUSY {
-            survey.record(quick, &[(NodeId(2), Some(quick)), (NodeId(3), None)].into(), &[(NodeId(3), quick)].into());
+            survey.record(
+                quick,
+                &[(NodeId(2), Some(quick)), (NodeId(3), None)].into(),
+                &[(NodeId(3), quick)].into(),
+                &[],
+            );
             assert_eq!(survey.slow.contains(&NodeId(3)), round == ROUNDS_TO_FIND_BUSY);
         }
     }

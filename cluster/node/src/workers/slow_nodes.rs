@@ -31,13 +31,15 @@ const RESIGNATION_TIMEOUT: Duration = Duration::from_millis(600);
 pub(crate) struct SlowNodeDetector {
     context: Arc<NodeContext>,
     survey: Survey,
+    /// Each peer's last reply at the end of the last round.
+    last_replies: BTreeMap<NodeId, u64>,
     /// Since when enough nodes have found the metadata leader slow.
     leader_slow_since: Option<Instant>,
 }
 
 impl SlowNodeDetector {
     pub(crate) fn new(context: Arc<NodeContext>) -> Self {
-        Self { context, survey: Survey::default(), leader_slow_since: None }
+        Self { context, survey: Survey::default(), last_replies: BTreeMap::new(), leader_slow_since: None }
     }
 
     async fn run_round(&mut self, coordinator: &Coordinator) {
@@ -88,8 +90,11 @@ impl SlowNodeDetector {
         if self.survey.slow.is_empty() && !self.context.flow.slow_nodes.are_clients_affected(clock.now()) {
             latencies.extend(bypassing.iter().map(|(node, latency)| (*node, Some(*latency))));
         }
+        let last_replies = peers.iter().map(|node| (*node, coordinator.last_reply_of(*node))).collect();
+        let before = std::mem::replace(&mut self.last_replies, last_replies);
+        let silent: Vec<_> = peers.into_iter().filter(|node| before.get(node) == self.last_replies.get(node)).collect();
         if let Some(majority) = majority {
-            self.survey.record(majority, &latencies, &bypassing);
+            self.survey.record(majority, &latencies, &bypassing, &silent);
         }
     }
 
@@ -105,6 +110,8 @@ impl SlowNodeDetector {
         }
         for node in before.difference(&slow) {
             tracing::info!("{node} is no longer marked as slow");
+            // The next round withdraws the report. Otherwise that node would decline its roles until the report expires.
+            flow.slow_nodes.bell.notify_one();
         }
         flow.slow_nodes.set(slow);
     }
