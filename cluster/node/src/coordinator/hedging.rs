@@ -64,6 +64,13 @@ impl ReadLatencies {
     }
 }
 
+/// How long a read waits for replicas with this mean latency. If queues made every read ask the others, they would never drain.
+/// So it waits for up to a third of its timeout, as long as that leaves the others time to answer.
+fn delay(mean: Duration, timeout: Duration) -> Duration {
+    let longest = timeout.saturating_sub(2 * mean).clamp(timeout / 8, timeout / 3);
+    (2 * mean).max(DELAY_MIN).min(longest)
+}
+
 impl Coordinator {
     /// Chooses which of `replicas` a read asks first, given that it needs `required` answers within `timeout`.
     pub(super) fn hedge(
@@ -97,7 +104,7 @@ impl Coordinator {
             return hedge;
         }
         let slowest = Duration::from_micros(first.iter().map(mean).max().unwrap_or(0));
-        hedge.due = began + (2 * slowest).max(DELAY_MIN).min(timeout / 8);
+        hedge.due = began + delay(slowest, timeout);
         hedge.rest = hedge.awaited.split_off(required);
         hedge
     }
