@@ -47,23 +47,38 @@ impl Count {
 
 /// Space-Saving counters for the most frequent items.
 #[derive(Debug)]
-struct Counters<K>(BTreeMap<K, Count>);
+struct Counters<K> {
+    counts: BTreeMap<K, Count>,
+    /// The items that had the lowest count at the last search, and that count. One search serves many evictions.
+    candidates: Vec<K>,
+    lowest: u64,
+}
 
 impl<K: Ord + Clone> Counters<K> {
+    fn new() -> Self {
+        Self { counts: BTreeMap::new(), candidates: Vec::new(), lowest: 0 }
+    }
+
     fn count(&mut self, of: K, is_write: bool) {
-        if !self.0.contains_key(&of) {
-            let mut count = Count::default();
-            if self.0.len() >= COUNTERS {
-                let lowest =
-                    self.0.iter().min_by_key(|(_, count)| count.all()).map(|(of, count)| (of.clone(), count.all()));
-                let (lowest, all) = lowest.expect("there is at least one counter");
-                self.0.remove(&lowest);
-                count.uncertain = all;
-            }
-            self.0.insert(of.clone(), count);
+        if self.counts.len() >= COUNTERS && !self.counts.contains_key(&of) {
+            self.evict();
         }
-        let count = self.0.get_mut(&of).expect("the entry was just inserted");
+        let count = self.counts.entry(of).or_insert(Count { uncertain: self.lowest, ..Count::default() });
         if is_write { count.writes += 1 } else { count.reads += 1 }
+    }
+
+    fn evict(&mut self) {
+        loop {
+            while let Some(candidate) = self.candidates.pop() {
+                if self.counts[&candidate].all() == self.lowest {
+                    self.counts.remove(&candidate);
+                    return;
+                }
+            }
+            self.lowest = self.counts.values().map(Count::all).min().expect("all counters are in use");
+            let lowest = self.counts.iter().filter(|(_, count)| count.all() == self.lowest);
+            self.candidates.extend(lowest.map(|(of, _)| of.clone()));
+        }
     }
 }
 
@@ -118,8 +133,12 @@ impl Hot {
         for minute in minutes.iter().flatten() {
             hottest.period = hottest.period.max(now.saturating_since(minute.since));
             hottest.counted += minute.all;
-            minute.keys.0.iter().for_each(|(of, count)| add(hottest.keys.entry(of.clone()).or_default(), count));
-            minute.partitions.0.iter().for_each(|(of, count)| add(hottest.partitions.entry(*of).or_default(), count));
+            minute.keys.counts.iter().for_each(|(of, count)| add(hottest.keys.entry(of.clone()).or_default(), count));
+            minute
+                .partitions
+                .counts
+                .iter()
+                .for_each(|(of, count)| add(hottest.partitions.entry(*of).or_default(), count));
         }
         hottest
     }
@@ -136,8 +155,7 @@ fn present(minutes: &mut [Option<Minute>; 2], now: Instant) -> &mut Minute {
     let age = minutes[0].as_ref().map(|minute| now.saturating_since(minute.since));
     if age.is_none_or(|age| age >= PERIOD) {
         let before = minutes[0].take().filter(|_| age.is_some_and(|age| age < PERIOD * 2));
-        let (keys, partitions) = (Counters(BTreeMap::new()), Counters(BTreeMap::new()));
-        *minutes = [Some(Minute { since: now, keys, partitions, all: 0 }), before];
+        *minutes = [Some(Minute { since: now, keys: Counters::new(), partitions: Counters::new(), all: 0 }), before];
     }
     minutes[0].as_mut().expect("the slot was just filled")
 }
