@@ -32,6 +32,12 @@ pub(crate) fn engine_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> B
     bytes.into()
 }
 
+/// The partition of an engine key.
+pub(super) fn partition_in(key: &[u8]) -> Option<PartitionId> {
+    let [.., high, low] = *key.first_chunk::<PREFIX_BYTES>()?;
+    Some(PartitionId(u16::from_be_bytes([high, low])))
+}
+
 /// An engine key for one read or write. Most need no allocation.
 pub(super) type InlineKey = SmallVec<[u8; 64]>;
 

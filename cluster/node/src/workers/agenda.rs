@@ -44,6 +44,9 @@ const THROTTLE: u32 = 20;
 const ROWS_MAX: usize = 128;
 const AT_ONCE: usize = 32;
 
+/// With more transaction records than this, a pass reads every active partition.
+const LISTED_RECORDS_MAX: usize = 1_024;
+
 /// How many passes a replica leaves a row to others.
 const RECORD_PASSES: u32 = 1;
 const ROW_PASSES: u32 = 4;
@@ -134,11 +137,16 @@ impl Agenda {
                 continue;
             }
             let Some(coordinator) = self.context.coordinator_for(keyspace) else { continue };
+            // Records are spread over all partitions, and few exist at a time.
+            let mut occupied = None;
+            if of_keyspace.len() > 1 && coordinator.replica().model().is_internal() {
+                occupied = coordinator.replica().partitions_with_entries(LISTED_RECORDS_MAX).await;
+            }
             for (range @ (_, partition), may_leave) in of_keyspace.iter().copied() {
                 let is_held = coordinator.placement().replicas(partition).contains(&coordinator.node());
                 if !is_held || (may_leave && coordinator.replica().is_idle_until(partition, self.sweep_micros).await) {
                     active.remove(range);
-                } else {
+                } else if occupied.as_ref().is_none_or(|occupied| occupied.binary_search(&partition).is_ok()) {
                     self.scan(&coordinator, partition, now_micros, &mut pass).await;
                 }
             }

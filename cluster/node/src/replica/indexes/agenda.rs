@@ -17,6 +17,7 @@ use super::{ENTRIES, prefix};
 use crate::documents::{key_of, write_entry};
 use crate::internal_keys;
 use crate::message::ScanRequest;
+use crate::replica::keys::partition_in;
 use crate::replica::scan::{Merged, ReplicaPage};
 use crate::replica::{InlineKey, Refusal, Replica, engine_key, inline_key};
 use crate::ring::PartitionId;
@@ -91,6 +92,16 @@ impl Replica {
             }
         }
         Ok(page)
+    }
+
+    /// The partition of each index entry, in order, from one scan of up to `limit` entries. `None` if that does not tell.
+    pub(crate) async fn partitions_with_entries(&self, limit: usize) -> Option<Vec<PartitionId>> {
+        let first = |keyspace| engine_key(keyspace | ENTRIES, PartitionId(0), &[]);
+        let keyspace = self.placement.keyspace();
+        let range = (Bound::Included(first(keyspace)), Bound::Excluded(first(keyspace + 1)));
+        let page = self.db.scan(range, ScanLimits { entries: limit, bytes: 1 << 20 }, &self.db.snapshot()).await;
+        let page = page.ok().filter(|page| page.next.is_none())?;
+        page.entries.iter().map(|(entry, _)| partition_in(entry)).collect()
     }
 
     /// Whether nothing in a partition is due before this time.
