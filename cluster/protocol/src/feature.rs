@@ -144,6 +144,8 @@ features! {
     EmptyRanges = 5, "skipping empty ranges in a repair";
     /// A proposer's reads of the keys that it has not written yet share a frame, like its writes.
     BatchedClaims = 5, "batches of a proposer's reads";
+    /// Such a read names the proposer's own row, which the other replicas then need not return.
+    KnownRows = 5, "digests in a proposer's reads";
     /// The proposer of an item evaluates its conditions and updates.
     ItemChanges = 5, "changing an item at its proposer";
     /// An index query can be restricted to a range of keys, and then reads only their partitions.

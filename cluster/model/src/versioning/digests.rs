@@ -28,7 +28,7 @@ pub struct Digest {
 }
 
 impl Digest {
-    fn of(value: &[u8], seed: u64) -> Self {
+    pub fn of(value: &[u8], seed: u64) -> Self {
         let hash = xxh3_128_with_seed(value, seed);
         Self { high: (hash >> 64) as u64, low: hash as u64 }
     }

@@ -51,6 +51,8 @@ pub(crate) struct Agreement {
     pub(super) pending: Arc<Pending>,
     /// Whether the request was routed to this node as the proposer of its partition.
     pub(crate) may_lead: bool,
+    /// Whether no node can have proposed for the key. The first ballot clears it.
+    pub(crate) is_new_key: bool,
     /// The keyspace's change feed in the current epoch.
     pub(crate) feed: Option<u32>,
     /// What the next ballot must exceed.
@@ -124,6 +126,7 @@ impl Agreement {
             deadline,
             pending,
             may_lead: false,
+            is_new_key: false,
             feed: None,
             ahead: None,
             beaten: 0,

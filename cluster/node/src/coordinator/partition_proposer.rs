@@ -3,12 +3,14 @@
 //! ```text
 //!   no promise      Claim ─▶ a majority syncs it, and returns the key's rows
 //!   promise         the cached row, or the own replica's, if it is the last proposal; else Claim again, which only reads
+//!                   a key that the request has just made up has no row to read
 //! ```
 //!
 //! Whenever that does not work, the caller prepares the key alone, as any node may.
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use stormglass_world::{Clock, World, probe};
 
 use super::caspaxos::{Agreement, Asking, Prepared, Round, above_batch};
@@ -20,6 +22,14 @@ use crate::message::{Claim, ReplicaRequest};
 use crate::register::{Ballot, Wanted};
 use crate::replica::OwnState;
 use crate::versioning::{ReadRow, Stamp};
+
+/// A read of a key under a partition's promise.
+enum Reading {
+    /// It asks for the promise.
+    First,
+    /// With the own replica's row. After a failover every key is read like this, when the links have the least room.
+    Later(Option<Bytes>),
+}
 
 impl Coordinator {
     /// `None` if the key needs a ballot of its own. `last` is the row of this node's previous proposal for the key.
@@ -35,6 +45,7 @@ impl Coordinator {
             proposer.id.is_none() && matches!(proposer.wanted, Wanted::Change(_))
         };
         let is_eligible = self.placement.supports(Feature::PartitionProposers) && asking.counted.serves(self.node);
+        let is_new_key = std::mem::take(&mut agreement.is_new_key);
         if !is_eligible || needs_history || agreement.beaten > 0 {
             return Ok(None);
         }
@@ -54,6 +65,10 @@ impl Coordinator {
             }
         }
         let Some(led) = led else { return Ok(None) };
+        if is_new_key && self.knows_no_competitor(&led, agreement).await {
+            probe("paxos: a new key is written without a read");
+            return Ok(Some(self.stamped(led, None, false)));
+        }
         let prepared = self.find_base((&seat, &led), agreement, asking, report, last).await?;
         if prepared.is_none() {
             probe("paxos: a key bypasses the partition promise");
@@ -81,7 +96,7 @@ impl Coordinator {
         };
         let stamp = self.ballot(ahead, agreement.deadline).await;
         let promised = Ballot::new(self.placement.ballot_epoch(), last.filter(repeats).unwrap_or(stamp));
-        let claimed = self.read_under(promised, true, agreement, asking, report).await;
+        let claimed = self.read_under(promised, Reading::First, agreement, asking, report).await;
         let now = self.world.clock().now();
         let Ok(Some(prepared)) = claimed else {
             probe("paxos: a claim for a partition fails");
@@ -91,6 +106,13 @@ impl Coordinator {
         probe("paxos: a node becomes the proposer of a partition");
         self.replica.check_claimed(&agreement.key, promised);
         Ok(Some(self.stamped(seat.take(promised, now), prepared.newest, prepared.is_chosen)))
+    }
+
+    /// Whether the own replica has no ballot for the key, and no other promise for its partition.
+    async fn knows_no_competitor(&self, led: &Led, agreement: &Agreement) -> bool {
+        self.refresh_clocks(agreement.deadline).await;
+        let own = self.without_stalling(self.replica.own_state(&agreement.key)).await;
+        matches!(own, Some(Ok(own)) if own.of_key.is_none() && own.of_partition == Some(led.promised))
     }
 
     async fn find_base(
@@ -125,7 +147,15 @@ impl Coordinator {
             probe("paxos: a proposal builds on the own replica's row");
             return Ok(Some(self.stamped(led.clone(), row, false)));
         }
-        let Some(read) = Box::pin(self.read_under(led.promised, false, agreement, asking, report)).await? else {
+        let Some(read) = Box::pin(self.read_under(
+            led.promised,
+            Reading::Later(row.map(|row| row.stored)),
+            agreement,
+            asking,
+            report,
+        ))
+        .await?
+        else {
             return Ok(None);
         };
         if !base.is_newest_row(read.newest.as_ref().map(Ballot::of)) {
@@ -139,12 +169,20 @@ impl Coordinator {
     async fn read_under(
         &self,
         promised: Ballot,
-        is_first: bool,
+        reading: Reading,
         agreement: &mut Agreement,
         asking: &Asking,
         report: &mut ConsistencyReport,
     ) -> Result<Option<Prepared>, Round> {
-        let claim = Claim { key: agreement.key.clone(), promise: Some(promised.stamp.into()), is_first };
+        let is_first = matches!(reading, Reading::First);
+        let promise = Some(promised.stamp.into());
+        let mut claim = Claim { key: agreement.key.clone(), promise, is_first, known_row: None };
+        if let Reading::Later(Some(own)) = reading
+            && self.placement.supports(Feature::KnownRows)
+        {
+            claim.known_row = Some(claim.digest(&own));
+            agreement.base = Some(own);
+        }
         let majority = majority(asking.configuration().size());
         match self.gather_votes(ReplicaRequest::Claim(claim), agreement, (asking, majority), report).await {
             Ok(votes) => Ok(Some(Prepared::of(promised, &votes, asking))),

@@ -101,7 +101,7 @@ impl Coordinator {
         if votes.hedge.as_ref().is_some_and(|hedge| hedge.is_exhausted() || votes.held.values().any(Option::is_none)) {
             votes.ask_the_rest(self);
         }
-        let (from, reply) = loop {
+        let (from, mut reply) = loop {
             let due = votes.hedge.as_ref().and_then(|hedge| hedge.due()).filter(|due| *due < until);
             tokio::select! {
                 biased;
@@ -131,6 +131,9 @@ impl Coordinator {
         }
         votes.may_be_stored |= reply.refused.as_ref().is_none_or(Error::is_unknown);
         votes.cause = votes.cause.max(reply.cause());
+        if reply.has_known_row {
+            reply.row.clone_from(&agreement.base);
+        }
         let (said, vote) = match read_vote(reply) {
             Answer::Given(vote, said) => (said, Some(vote)),
             Answer::Beaten(ahead) => {

@@ -5,7 +5,7 @@ use stormglass_model::versioning::digests::{KnownValues, elide};
 use stormglass_world::probe;
 
 use super::{Replica, serve_replica};
-use crate::message::{Digests, Header, ReplicaReply, ReplicaRequest};
+use crate::message::{Claim, Digests, Header, ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
 
@@ -28,6 +28,15 @@ pub(crate) async fn serve_with_digests(
         Metrics::add(&replica.flow().counters.elided_bytes, saved as u64);
     }
     ReplicaReply { elisions, ..reply }
+}
+
+/// Removes the row from the reply to a claim, if the proposer has it.
+pub(super) fn omit_known_row(replica: &Replica, claim: &Claim, reply: &mut ReplicaReply) {
+    if let Some(row) = reply.row.take_if(|row| Some(claim.digest(row)) == claim.known_row) {
+        probe("digests: a reply leaves out the proposer's row");
+        Metrics::add(&replica.flow().counters.elided_bytes, row.len() as u64);
+        reply.has_known_row = true;
+    }
 }
 
 /// Completes a proposed row with the values of the stored one.

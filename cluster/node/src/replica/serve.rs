@@ -13,6 +13,7 @@ use futures_util::future::join_all;
 use smallvec::SmallVec;
 
 use super::admission::DEFERRAL;
+use super::digests::omit_known_row;
 use super::merkle_tree::Missing;
 use super::{Origin, PAGE_BYTES, Refusal, Replica, ReplicaPage};
 use crate::message::{Claim, ReplicaReply, ReplicaRequest, ScanRequest};
@@ -75,6 +76,10 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
     let mut answer = Ok(ReplicaReply::default());
     let mut has_made_dot = false;
     let is_probe = matches!(request, ReplicaRequest::Probe);
+    let claim = match &request {
+        ReplicaRequest::Claim(claim) if claim.known_row.is_some() => Some(claim.clone()),
+        _ => None,
+    };
     if replica.newer_epoch().is_none() {
         let is_update = matches!(request, ReplicaRequest::Update(_));
         let is_write = request.is_write();
@@ -97,7 +102,7 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
     if let Some(newer) = replica.newer_epoch().filter(|_| !has_made_dot) {
         answer = Ok(outdated(own, newer));
     }
-    let reply = answer.unwrap_or_else(|refusal| {
+    let mut reply = answer.unwrap_or_else(|refusal| {
         replica.note(&refusal);
         let general = if refusal.is_damage { ErrorCode::CorruptData } else { ErrorCode::Unavailable };
         let error = Error::not_applied(refusal.code.unwrap_or(general), refusal.reason)
@@ -106,6 +111,9 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
         ReplicaReply { refused: Some(error), ..Default::default() }
     });
     serving.iter().for_each(|serving| replica.check_reply(serving, &reply));
+    if let Some(claim) = claim {
+        omit_known_row(replica, &claim, &mut reply);
+    }
     let reply = if reply.row_bytes() > reply_bytes_max { size_only(&reply) } else { reply };
     let Readings { wall, guarded } = replica.time().read(replica.world().clock());
     ReplicaReply { wall_micros: guarded.micros, unguarded_micros: is_probe.then_some(wall.micros), ..reply }
@@ -226,7 +234,7 @@ async fn answer_put(replica: &Replica, put: ReplicaPut) -> Result<ReplicaReply, 
     Ok(ReplicaReply { version: Some(stamp.into()), ..Default::default() })
 }
 
-async fn answer_claim(replica: &Replica, Claim { key, promise, is_first }: Claim) -> Result<ReplicaReply, Refusal> {
+async fn answer_claim(replica: &Replica, Claim { key, promise, is_first, .. }: Claim) -> Result<ReplicaReply, Refusal> {
     let promise = promise.and_then(|promise| Stamp::try_from(promise).ok()).ok_or_else(no_ballot)?;
     Ok(replica.claim(&key, promise, is_first).await?.map_or_else(preempted, holds))
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World, invariant, probe};
 
+use super::routing::KeyAge;
 use super::transactions::intents;
 use super::transactions::intents::Approach;
 use super::updates::{reply, wanted};
@@ -57,7 +58,7 @@ pub(crate) async fn execute(
 ) -> Outcome<RegisterReply> {
     let started = context.world.clock().now();
     let outcome = if target.coordinator.placement().supports(Feature::PartitionProposers) {
-        routing::route(context, target, &command).await
+        routing::route(context, target, &command, KeyAge::Any).await
     } else {
         // The cluster may be upgraded, and the keyspace get a unique index, before this ends.
         Box::pin(execute_key_by_key(context, target.clone(), command.clone())).await
@@ -96,7 +97,7 @@ pub(crate) async fn execute_forwarded(
 ) -> Outcome<RegisterReply> {
     let may_lead = !context.flow.slow_nodes.has(context.config.node)
         || target.coordinator.remote_proposer(&command.key, &[]).is_none();
-    execute_as(context, target, command, Role { may_lead, is_coordinator: false }).await
+    execute_as(context, target, command, Role { may_lead, ..Role::default() }).await
 }
 
 /// In which capacity this node proposes.
@@ -106,6 +107,8 @@ pub(super) struct Role {
     pub(super) may_lead: bool,
     /// Whether it has numbered the request itself.
     pub(super) is_coordinator: bool,
+    /// Whether it is the first node to learn of the key.
+    pub(super) is_new_key: bool,
 }
 
 /// Runs a command with this node as the proposer.
@@ -119,6 +122,7 @@ pub(super) async fn execute_as(
     let mut proposal = Proposal::new(context, target, command.key.clone(), |rules| wanted(&command, keyspace, rules));
     proposal.agreement.set_id(command.id);
     proposal.agreement.may_lead = role.may_lead;
+    proposal.agreement.is_new_key = role.is_new_key;
     proposal.may_renumber = role.is_coordinator;
     let outcome = proposal.run(Approach::of(&command)).await;
     outcome.and_then(|ended| reply(ended, &command, target, &target.rules(context)))

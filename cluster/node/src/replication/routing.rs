@@ -47,6 +47,14 @@ struct Routed<'a> {
     attempts: Vec<(Option<Sent<Box<RegisterRequest>>>, Instant)>,
 }
 
+/// What the caller knows of a key's past.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum KeyAge {
+    Any,
+    /// It is unique, and this is the first request that names it.
+    New,
+}
+
 /// What interrupts the wait for a proposer.
 #[derive(PartialEq, Eq)]
 enum Event {
@@ -64,7 +72,12 @@ enum Next {
 }
 
 /// Runs a command that a client sent to this node.
-pub(super) async fn route(context: &NodeContext, target: &Target, command: &RegisterCommand) -> Outcome<RegisterReply> {
+pub(super) async fn route(
+    context: &NodeContext,
+    target: &Target,
+    command: &RegisterCommand,
+    age: KeyAge,
+) -> Outcome<RegisterReply> {
     let coordinator = &target.coordinator;
     let started = context.world.clock().now();
     let is_read = matches!(command.operation, RegisterOperation::Read) && command.staging.is_none();
@@ -80,6 +93,7 @@ pub(super) async fn route(context: &NodeContext, target: &Target, command: &Regi
     let numbered: Option<Numbered> = needs_number.then(|| coordinator.number_write(&command.key, target.timeout, 0));
     let id = command.id.or(numbered.as_ref().map(|numbered| numbered.id));
     let mut routed = Routed { context, target, command, started, id, attempts: Vec::new() };
+    let is_new_key = age == KeyAge::New && proposer.is_none();
     let mut failed = Vec::new();
     if let Some(node) = proposer.filter(|_| context.world.buggify().fires("a request goes to another proposer")) {
         failed.push(node);
@@ -99,7 +113,7 @@ pub(super) async fn route(context: &NodeContext, target: &Target, command: &Regi
     let command = routed.next_attempt();
     let mut target = target.clone();
     target.spend(context.world.clock().now().saturating_since(started));
-    let role = Role { may_lead: proposer.is_none(), is_coordinator: needs_number };
+    let role = Role { may_lead: proposer.is_none(), is_coordinator: needs_number, is_new_key };
     let outcome = execute_as(context, &target, command, role).await;
     routed.check(&outcome.completed.result);
     outcome

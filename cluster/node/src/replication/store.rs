@@ -8,7 +8,7 @@ use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World};
 
 use super::linearizable::unexpected;
-use super::routing;
+use super::routing::{self, KeyAge};
 use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply};
 use crate::context::{Access, NodeContext, Route, Target};
 use crate::outcome::{Cause, Error, ErrorCode, Level};
@@ -64,7 +64,11 @@ impl<'a> Store<'a> {
         self.target.coordinator.placement().keyspace()
     }
 
-    pub(crate) fn run(&self, mut command: RegisterCommand) -> Running<'_> {
+    pub(crate) fn run(&self, command: RegisterCommand) -> Running<'_> {
+        self.route(command, KeyAge::Any)
+    }
+
+    fn route(&self, mut command: RegisterCommand, age: KeyAge) -> Running<'_> {
         Box::pin(async move {
             let timeout = if self.deadline.is_some() {
                 time_left(self.context, self.deadline)
@@ -78,7 +82,7 @@ impl<'a> Store<'a> {
             target.timeout = timeout;
             target.coordinator = self.context.successor(target.coordinator.placement())?;
             command.keyspace_id = Some(self.id());
-            self.context.detach(routing::route(self.context, &target, &command).await).result
+            self.context.detach(routing::route(self.context, &target, &command, age).await).result
         })
     }
 
@@ -101,6 +105,14 @@ impl<'a> Store<'a> {
         match self.run(RegisterCommand { requirements: Vec::from_iter(condition.map(Into::into)), ..command }).await? {
             RegisterReply::Applied(written, _) => Ok(Some(written.version)),
             RegisterReply::Current(_) => Ok(None),
+            _ => Err(unexpected()),
+        }
+    }
+
+    /// Writes a key that no request has ever named, which saves reading it. Returns its version.
+    pub(super) async fn create_unique(&self, key: Bytes, value: Bytes) -> Result<Stamp, Error> {
+        match self.route(RegisterCommand::new(key, RegisterOperation::Write(Some(value))), KeyAge::New).await? {
+            RegisterReply::Applied(written, _) => Ok(written.version),
             _ => Err(unexpected()),
         }
     }

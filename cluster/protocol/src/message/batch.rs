@@ -32,6 +32,8 @@ pub(super) struct Reply {
     reply: wire::ReplicaReply,
     #[prost(uint32, tag = "3")]
     cause: u32,
+    #[prost(bool, tag = "4")]
+    has_known_row: bool,
 }
 
 impl ReplicaRequest {
@@ -70,13 +72,18 @@ pub(super) fn decode_writes(writes: Vec<Write>) -> Result<Vec<(u64, ReplicaReque
 pub(super) fn encode_replies(replies: Vec<(u64, ReplicaReply)>) -> Vec<Reply> {
     replies
         .into_iter()
-        .map(|(request, reply)| Reply { request, cause: Cause::to_wire(reply.cause()), reply: reply.into() })
+        .map(|(request, reply)| Reply {
+            request,
+            cause: Cause::to_wire(reply.cause()),
+            has_known_row: reply.has_known_row,
+            reply: reply.into(),
+        })
         .collect()
 }
 
 pub(super) fn decode_replies(replies: Vec<Reply>) -> Vec<(u64, ReplicaReply)> {
-    let decode = |Reply { request, reply, cause }| {
-        let mut reply = ReplicaReply::from(reply);
+    let decode = |Reply { request, reply, cause, has_known_row }| {
+        let mut reply = ReplicaReply { has_known_row, ..reply.into() };
         reply.set_cause(Cause::from_wire(cause));
         (request, reply)
     };

@@ -113,6 +113,8 @@ struct Envelope {
     skipped_from: Option<Bytes>,
     #[prost(fixed64, optional, tag = "124")]
     skipped_digest: Option<u64>,
+    #[prost(bool, tag = "125")]
+    has_known_row: bool,
 }
 
 impl Message {
@@ -178,6 +180,7 @@ impl Message {
             Self::ReplicaReply(mut reply) => {
                 envelope.elisions = std::mem::take(&mut reply.elisions);
                 envelope.lacks_value = reply.lacks_value;
+                envelope.has_known_row = reply.has_known_row;
                 envelope.skipped_digest = reply.skipped_digest;
                 envelope.needed_bytes = reply.needed_bytes;
                 envelope.is_working = reply.is_working;
@@ -276,6 +279,7 @@ impl Message {
                 reply.needed_bytes = envelope.needed_bytes;
                 reply.elisions = envelope.elisions;
                 reply.lacks_value = envelope.lacks_value;
+                reply.has_known_row = envelope.has_known_row;
                 reply.skipped_digest = envelope.skipped_digest;
                 reply.is_working = envelope.is_working;
                 reply.disk_micros = envelope.disk_micros;

@@ -109,6 +109,16 @@ pub struct Claim {
     /// False once a majority has promised. The request then writes nothing, except on a replica that missed the first.
     #[prost(bool, tag = "3")]
     pub is_first: bool,
+    /// The digest of the proposer's own row. A replica that has the same row does not return it.
+    #[prost(message, optional, tag = "4")]
+    pub known_row: Option<Digest>,
+}
+
+impl Claim {
+    /// The digest of an encoded row, as in `known_row`.
+    pub fn digest(&self, row: &[u8]) -> Digest {
+        Digest::of(row, self.promise.map_or(0, |promise| promise.time))
+    }
 }
 
 /// Reads a page of rows from all partitions that the replica holds, including tombstones.
@@ -188,6 +198,8 @@ pub struct ReplicaReply {
     pub elisions: Vec<Elision>,
     /// With the refusal of a proposal: the acceptor needs the whole row.
     pub lacks_value: bool,
+    /// In place of `row`: the replica has the `known_row` of the claim.
+    pub has_known_row: bool,
     /// Of all rows that a scan has skipped.
     pub skipped_digest: Option<u64>,
 }

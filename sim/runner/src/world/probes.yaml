@@ -109,6 +109,7 @@
 "coordinator: writes share a frame": 2077
 "digests: a proposal leaves out a value": 1512
 "digests: a reply leaves out a value": 1704
+"digests: a reply leaves out the proposer's row": 3000
 "digests: an acceptor lacks a value": 1004
 "disk check: a new address is reported": 153
 "disk check: a rolled-back disk is replaced": 54
@@ -189,6 +190,7 @@
 "paxos: a ballot reaches its deadline": 2294
 "paxos: a claim for a partition fails": 2257
 "paxos: a key bypasses the partition promise": 1337
+"paxos: a new key is written without a read": 7000
 "paxos: a node becomes the proposer of a partition": 3066
 "paxos: a partition promise is due for renewal": 2572
 "paxos: a prepare times out and is retried": 1913
@@ -330,6 +332,7 @@
 "scan: tombstones are skipped by their digest": 171
 "scan: too many replicas refuse": 686
 "slow nodes: a node is found to be slow": 2334
+"slow nodes: a node returns from an outage": 1000
 "slow nodes: a slow leader is deposed": 10
 "slow nodes: a slow leader resigns": 67
 "space: a full disk has room again": 2015

@@ -145,7 +145,7 @@ impl Attempt<'_> {
         let keys = items.map(|(target, command)| key_of(target.coordinator.placement().keyspace(), &command.key));
         let keys = keys.chain(self.plan.idempotency.iter().map(|it| key_of(self.records.id(), &it.key)));
         let record = Record::new(Phase::Pending, keys.collect()).to_bytes();
-        self.records.write(internal_keys::record(self.running.id), Some(record), None).await?.ok_or_else(unexpected)
+        self.records.create_unique(internal_keys::record(self.running.id), record).await
     }
 
     /// `None` if it was aborted meanwhile.
