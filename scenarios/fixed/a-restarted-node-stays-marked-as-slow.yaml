@@ -1,7 +1,7 @@
-name: "recovery on saturated links takes seven seconds"
+name: "a restarted node stays marked as slow"
 about: >-
-  Fails `recovery` with 89% of the twin's goodput. After n3 returns, nodes are marked as slow, and the link of n1
-  stays saturated. With a longer duration, the goodput is back 7 s after the fault.
+  Failed `recovery`. After n3 had returned, it stayed without its roles for seven seconds, and the other links stayed
+  saturated. With other seeds, hedged reads and the new proposer's first reads of its keys kept them so.
 seed: 3000615
 generated: true
 cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
