@@ -9,8 +9,8 @@
 //! direction can starve the other. A full inbox stops reading but not writing: TCP then slows the sender, whose queue fills and
 //! drops frames. Because sends never block, nodes cannot deadlock on each other.
 //!
-//! Between nodes, the writer yields after every batch, so that the frames of all runnable requests share the next write. A client has
-//! one request in flight, and a reply that is ready as soon as its request was read is written in the same poll.
+//! Between nodes, the writer yields after every batch, so that the frames of all runnable requests share the next write. So it does on
+//! a connection that a client's tasks share. A reply to a client that is ready as soon as its request was read is written in the same poll.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -33,6 +33,9 @@ use super::queue::Queue;
 
 /// Approximate number of bytes batched into one write.
 const BATCH_BYTES: usize = 64 * 1024;
+
+/// After this many writes of one frame each, a client's connection no longer counts as shared.
+const LONE_WRITES_MAX: u32 = 64;
 
 /// A longer payload is written directly instead of being copied into the batch.
 const COPIED_PAYLOAD_BYTES_MAX: usize = 16 * 1024;
@@ -150,12 +153,14 @@ async fn read_frames(
 async fn write_frames(mut writer: impl AsyncWrite + Unpin, outgoing: &Queue, coalesces: bool) -> Ending {
     let mut batch = BytesMut::with_capacity(BATCH_BYTES);
     let mut frames = Vec::new();
+    let mut lone_writes = LONE_WRITES_MAX;
     while outgoing.take(BATCH_BYTES, &mut frames).await {
         if let Err(error) = write_batch(&mut writer, &mut batch, &frames).await {
             return error.into();
         }
+        lone_writes = if frames.len() > 1 { 0 } else { LONE_WRITES_MAX.min(lone_writes + 1) };
         frames.clear();
-        if coalesces || !outgoing.is_empty() {
+        if coalesces || lone_writes < LONE_WRITES_MAX || !outgoing.is_empty() {
             tokio::task::yield_now().await;
         }
     }
