@@ -41,6 +41,8 @@ pub struct Response {
     pub headers: [(&'static str, String); 3],
     /// JSON.
     pub body: Vec<u8>,
+    /// The type of the error in the body.
+    pub error: Option<ErrorKind>,
 }
 
 impl Endpoint {
@@ -92,7 +94,7 @@ impl Endpoint {
 
     /// The response to a request that has failed.
     pub fn refuse(&self, error: Error) -> Response {
-        self.respond(error.status(), &error.into_json())
+        Response { error: Some(error.kind()), ..self.respond(error.status(), &error.into_json()) }
     }
 
     /// Deletes expired items and streams, estimates the sizes of tables, and never returns. Any number of nodes may do that at once.
@@ -178,6 +180,6 @@ impl Endpoint {
             ("x-amz-crc32", checksum.to_string()),
             ("x-amzn-requestid", id),
         ];
-        Response { status, headers, body }
+        Response { status, headers, body, error: None }
     }
 }

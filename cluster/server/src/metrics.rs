@@ -8,6 +8,9 @@
 //!
 //! Metrics use base units (seconds, bytes), and no label holds a key or a value. METRICS.md is generated from the same declarations.
 
+mod delays;
+mod dynamodb;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::Ordering;
@@ -36,8 +39,7 @@ type Samples = Vec<(Labels, f64)>;
 enum Values {
     Counter(Samples),
     Gauge(Samples),
-    /// One histogram per value of the label `kind`.
-    Histogram(Vec<(&'static str, LatencyHistogram)>),
+    Histogram(Vec<(Labels, LatencyHistogram)>),
 }
 
 /// A metric at the time of a scrape. The node keeps the counters, so nothing is registered between scrapes.
@@ -70,7 +72,7 @@ impl Collector for Metric {
                 samples.iter().try_for_each(|(labels, value)| encoder.encode_family(labels)?.encode_gauge(value))
             }
             Values::Histogram(all) => {
-                all.iter().try_for_each(|(kind, of)| encode_histogram(encoder.encode_family(&[("kind", *kind)])?, of))
+                all.iter().try_for_each(|(labels, of)| encode_histogram(encoder.encode_family(labels)?, of))
             }
         }
     }
@@ -111,11 +113,14 @@ fn label(name: &'static str, value: impl fmt::Display) -> Labels {
 
 /// The HTTP responses so far, by operation and status.
 #[derive(Default)]
-pub(crate) struct Responses(Mutex<BTreeMap<(&'static str, u16), u64>>);
+pub(crate) struct Responses {
+    api: Mutex<BTreeMap<(&'static str, u16), u64>>,
+    pub(crate) dynamodb: dynamodb::EndpointRequests,
+}
 
 impl Responses {
     pub(crate) fn note(&self, operation: &'static str, status: u16) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner).entry((operation, status)).or_default() += 1;
+        *self.api.lock().unwrap_or_else(PoisonError::into_inner).entry((operation, status)).or_default() += 1;
     }
 }
 
@@ -148,7 +153,7 @@ fn of_requests(vitals: &Vitals, operations: &[OperationCount], responses: &Respo
         counter(
             "http_responses",
             "HTTP responses, by OpenAPI operation and status.",
-            responses.0.lock().unwrap_or_else(PoisonError::into_inner).iter().map(response).collect(),
+            responses.api.lock().unwrap_or_else(PoisonError::into_inner).iter().map(response).collect(),
         ),
     ]
 }
@@ -269,7 +274,7 @@ fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
 }
 
 /// All metrics of a node.
-pub(crate) fn of<W: ClusterWorld>(
+pub(crate) async fn of<W: ClusterWorld>(
     node: &Node<W>,
     vitals: &Vitals,
     security: Option<&NodeSecurity>,
@@ -297,7 +302,7 @@ pub(crate) fn of<W: ClusterWorld>(
         Metric {
             name: "request_seconds".to_string(),
             help: "Latency of all reads and writes of data that this node coordinates; each item of a batch counts.",
-            values: Values::Histogram(vec![("read", reads), ("write", writes)]),
+            values: Values::Histogram(vec![(label("kind", "read"), reads), (label("kind", "write"), writes)]),
         },
         gauge(
             "write_pressure_ratio",
@@ -368,6 +373,8 @@ pub(crate) fn of<W: ClusterWorld>(
         ),
     ]);
     all.extend(of_requests(vitals, &node.operations(), responses));
+    all.extend(responses.dynamodb.metrics());
+    all.extend(delays::of(node, vitals).await);
     all.extend(of_security(vitals, security));
     let counters = node.metrics().described().into_iter().chain(node.flow_counters());
     all.extend(counters.map(|(name, help, value)| counter(name, help, one(value as f64))));
@@ -414,8 +421,8 @@ mod tests {
     const INTRODUCTION: &str = "# Metrics
 
 A node that serves HTTP (`stormglass serve --http 127.0.0.1:8101`) exports metrics at `/metrics` in the Prometheus text format. Times are in
-seconds and sizes in bytes, and no label holds a key or a value. A scrape probes the other replicas, and takes a second if some partition has no
-quorum. [Monitoring](docs/monitoring.md#health-checks) describes `/health` and `/ready`.
+seconds and sizes in bytes, and no label holds a key or a value. A scrape probes the other replicas, and takes a second if a member does not
+answer. [Monitoring](docs/monitoring.md#health-checks) describes `/health` and `/ready`.
 
 ```yaml
 scrape_configs:
@@ -452,6 +459,13 @@ rule_files: [alerts.yaml]
 | StormglassUnknownOutcomes | Many requests have an unknown outcome. | Look for down nodes and slow disks with `stormglass system requests --all`. |
 | StormglassHintsPile | Hints for a node have been waiting for 30 minutes. | Restart that node, or [replace it](docs/runbooks.md#dead-node). |
 | StormglassHintsDropped | A node's hint quota overflowed. | The same. Repair delivers those writes once the node is back. |
+| StormglassSyncsSlow | Syncs have taken over 100 ms on average for five minutes. | See [Slow disk or link](docs/runbooks.md#slow-disk-or-link). |
+| StormglassPeerSlow | Round trips to a member have taken over 400 ms on average for five minutes. | The same. |
+| StormglassShedding | A node has refused over 1% of its requests for five minutes. | See [Overload](docs/runbooks.md#overload). |
+| StormglassFeedBehind | A change has waited a minute for its feed. | See [Stuck transactions and feeds](docs/runbooks.md#stuck-transactions-and-feeds). |
+| StormglassTransactionStuck | A transaction has been open for two minutes. | The same. |
+| StormglassTransactionsAborting | There has been more than one abort for every four commits for ten minutes. | See [Competing transactions](docs/runbooks.md#competing-transactions). |
+| StormglassEndpointErrors | Over 1% of DynamoDB requests have failed through no fault of the client for five minutes. | See [DynamoDB errors](docs/runbooks.md#dynamodb-errors). |
 
 This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=1 cargo test -p stormglass-server metrics`.
 
@@ -466,7 +480,7 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
         let settings = TcpSettings::new(0, world.rng("reconnect"));
         let network = TcpNetwork::client(ClientId(1), [(NodeId(1), "127.0.0.1:1".to_string())].into(), settings);
         let node = Node::start_as_configured(RealClusterWorld::new(world, network), config, None).await.unwrap();
-        of(&node, &node.vitals(std::time::Duration::from_secs(1)).await, None, &Responses::default())
+        of(&node, &node.vitals(std::time::Duration::from_secs(1)).await, None, &Responses::default()).await
     }
 
     #[tokio::test]
@@ -485,6 +499,7 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
             ["alerts.yaml", "alerts.test.yaml"].map(|file| std::fs::read_to_string(root.join(file)).unwrap());
         let asked = [&rules, &tests].map(|text| text.split(|letter: char| !letter.is_alphanumeric() && letter != '_'));
         for name in asked.into_iter().flatten().filter(|word| word.starts_with("stormglass_")) {
+            let name = ["_sum", "_count"].iter().find_map(|part| name.strip_suffix(part)).unwrap_or(name);
             assert!(names.contains(name), "an alert or its test uses the unknown metric {name}");
         }
         for alert in rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")) {
@@ -496,8 +511,11 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
     #[test]
     fn counters_end_in_total_once_and_buckets_stay_cumulative() {
         let histogram = LatencyHistogram { at_most: vec![(63, 2), (127, 5)], count: 6, sum_micros: 1_500_000 };
-        let latency =
-            Metric { name: "h".to_string(), help: "H.", values: Values::Histogram(vec![("read", histogram)]) };
+        let latency = Metric {
+            name: "h".to_string(),
+            help: "H.",
+            values: Values::Histogram(vec![(label("kind", "read"), histogram)]),
+        };
         let expected = [
             "# HELP stormglass_c_total C.",
             "# TYPE stormglass_c_total counter",

@@ -28,6 +28,7 @@
 //!   verify      full consistency check of a data directory
 //!   inspect     human-readable dumps of the WAL, tables, manifest and tree
 //!   fuzzing     fuzz entry points for every decoder; requires the feature of that name
+//!   latencies   a histogram of latencies, which a node uses too
 //!   quantity    parsing of sizes and counts with units
 //!   error       errors and their remedies;  limits: key, value and batch sizes;  cost: read cost counters
 //! ```
@@ -66,6 +67,8 @@ pub mod fuzzing;
 #[cfg(not(feature = "fuzzing"))]
 pub mod fuzzing;
 pub mod inspect;
+#[doc(hidden)]
+pub mod latencies;
 pub mod limits;
 mod memtable;
 mod merge;

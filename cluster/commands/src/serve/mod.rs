@@ -180,7 +180,10 @@ async fn open(
         let address = listener.local_addr().map_or_else(|_| "?".into(), |at| at.to_string());
         tracing::info!("{name} serves {protocol}{} on {address}", if security.is_some() { "S" } else { "" });
     };
-    let [api, dynamodb] = listeners;
+    let [api, mut dynamodb] = listeners;
+    if let Some(api) = &api {
+        dynamodb = dynamodb.map(|listener| listener.with_metrics_of(api));
+    }
     let api = api.map(|listener| {
         announce("HTTP", &listener);
         http::tasks::spawn_api(listener, node.clone(), fixed, stop.subscribe())

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::Outcome;
-use crate::access::Caller;
+use crate::access::{Caller, TraceId};
 use crate::api::Rpc;
 use crate::outcome::Error;
 use crate::world::ClientId;
@@ -15,6 +15,7 @@ pub(crate) struct Call {
     pub(crate) caller: Caller,
     pub(crate) client: ClientId,
     pub(crate) request: u64,
+    pub(crate) trace_id: TraceId,
     pub(crate) timeout: Duration,
     /// Whether another node received it first.
     pub(crate) is_forwarded: bool,

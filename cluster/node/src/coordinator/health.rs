@@ -77,6 +77,28 @@ impl Tally {
 }
 
 impl Coordinator {
+    /// Probes each member that is not down. One that does not answer gets the timeout.
+    pub(crate) async fn round_trips(&self, timeout: Duration) -> BTreeMap<NodeId, Duration> {
+        let clock = self.world.clock();
+        let mut silent = self.placement.members().to_vec();
+        silent.retain(|node| *node != self.node && !self.gone.has(*node));
+        let mut times = BTreeMap::new();
+        let mut exchange = self.exchanges.open();
+        let began = clock.now();
+        self.ask(&exchange, &silent, &ReplicaRequest::Probe, began + timeout);
+        while !silent.is_empty() {
+            let (from, _) = tokio::select! {
+                biased;
+                reply = exchange.reply() => reply,
+                () = clock.sleep_until(began + timeout) => break,
+            };
+            silent.retain(|node| *node != from);
+            times.entry(from).or_insert(clock.now().saturating_since(began));
+        }
+        times.extend(silent.into_iter().map(|node| (node, timeout)));
+        times
+    }
+
     /// What keeps writes to the default keyspace and to `keyspaces` from succeeding. `patience` is the timeout for probing the replicas.
     pub(crate) async fn obstacles(&self, keyspaces: &Keyspaces, patience: Duration) -> Obstacles {
         let mut obstacles = Obstacles::default();

@@ -10,7 +10,7 @@ use tokio::sync::Semaphore;
 use super::publish::publish;
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
-use crate::worker::{Next, Worker};
+use crate::worker::{Next, Worker, report_failure};
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between appends to a feed", 100, 2);
 
@@ -38,7 +38,8 @@ impl Worker for Publisher {
             let Ok(permit) = self.tasks.clone().acquire_owned().await else { return Next::Stop };
             let (context, mut backlog) = (self.context.clone(), coordinator.begin_publishing(shard));
             self.context.world.spawn_request("a feed shard", async move {
-                if publish(&context, shard, &mut backlog).await.is_err() {
+                if let Err(error) = publish(&context, shard, &mut backlog).await {
+                    report_failure(&context, "publishing a change feed", &error.code);
                     probe("feed: publishing fails");
                 }
                 context.coordinator().end_publishing(shard, backlog.trimmed);

@@ -9,16 +9,19 @@
 //!
 //! `coordinator/inquiries.rs` decides when a request is sent again, and `coordinator/allowance.rs` how much a read may return.
 
+mod backlog;
 mod budgets;
 mod counters;
+mod failed_jobs;
 mod gate;
 mod row_sizes;
 mod slow_nodes;
 mod window;
 mod working;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
+pub(crate) use self::backlog::Backlogs;
 pub(crate) use self::budgets::{Budgets, REQUEST_MEMORY_MAX, ReadBudget};
 pub(crate) use self::counters::Counters;
 pub(crate) use self::gate::{Gate, Work};
@@ -29,8 +32,10 @@ pub(crate) use self::working::{InProgress, Working};
 /// The state that all keyspaces and epochs of a node share.
 #[derive(Default)]
 pub(crate) struct Flow {
+    pub(crate) backlogs: Mutex<Backlogs>,
     pub(crate) budgets: Budgets,
     pub(crate) counters: Counters,
+    pub(crate) failed_jobs: failed_jobs::FailedJobs,
     pub(crate) gate: Gate,
     pub(crate) row_sizes: row_sizes::RowSizes,
     pub(crate) slow_nodes: SlowNodes,

@@ -22,7 +22,7 @@ use crate::interceptor::WorkerKind;
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::wire::{ReplicaHints, ReplicaRow};
-use crate::worker::{Next, Status, Worker};
+use crate::worker::{Next, Status, Worker, report_failure};
 use crate::world::NodeId;
 
 /// The window in which hints are batched into one write.
@@ -62,7 +62,9 @@ impl Worker for HintWriter {
         self.hints.rung().await;
         self.context.sleep(BATCH_WINDOW).await;
         // If the write fails, `store` records the affected partitions.
-        let _ = self.hints.store(&self.context.db()).await;
+        if let Err(error) = self.hints.store(&self.context.db()).await {
+            report_failure(&self.context, "storing hints", &error);
+        }
         Next::Continue
     }
 }
@@ -82,7 +84,9 @@ impl Worker for HintReplay {
             return Next::Sleep(REPLAY_INTERVAL);
         }
         for (node, _) in self.hints.nodes() {
-            let _ = self.give_to(node).await;
+            if self.give_to(node).await.is_err() && !self.context.down.has(node) {
+                report_failure(&self.context, "hinted handoff", &format_args!("{node} has not taken its hints"));
+            }
         }
         Next::Sleep(REPLAY_INTERVAL)
     }

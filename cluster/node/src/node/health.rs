@@ -26,6 +26,11 @@ impl<W: ClusterWorld> Node<W> {
         self.parts.vitals(timeout).await
     }
 
+    /// Measures the round trip to each member that is not down, for at most `timeout`.
+    pub async fn round_trips(&self, timeout: Duration) -> Vec<(crate::world::NodeId, Duration)> {
+        self.context().coordinator().round_trips(timeout).await.into_iter().collect()
+    }
+
     /// Checks that the node serves its replicas and can write to some keyspace at that keyspace's level. It waits up to `timeout`
     /// for the other replicas.
     ///

@@ -134,6 +134,7 @@ impl<W: ClusterWorld> Node<W> {
     /// Adds a sample to the last hour's metrics, and logs what was refused or dropped. Call it every five seconds.
     pub fn take_sample(&self) {
         self.parts.service.handlers.monitor.take_sample(self.memory_bytes());
+        self.parts.service.handlers.monitor.statistics.requests.end_interval();
         self.context().flow.counters.log(self.context().world.network().frames_dropped());
     }
 

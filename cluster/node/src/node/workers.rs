@@ -28,10 +28,7 @@ impl Parts {
             spawn(node, Publisher::new(context()));
             spawn(node, FeedLimits::new(context(), group.clone()));
             spawn(node, Builder { context: context(), group: group.clone(), builds: builds.clone() });
-            spawn(
-                node,
-                DroppedKeyspaces::new(context().db(), group.clone(), context().coordinator().replica().dropped.clone()),
-            );
+            spawn(node, DroppedKeyspaces::new(context(), group.clone()));
             spawn(node, EpochKeeper::new(context(), group.clone()));
             spawn(node, DiskCheck::new(context(), group.clone()));
             spawn(node, MarkExchange::new(context(), group.clone()));

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
 use super::rules::with_rule;
-use crate::access::{AuditEvent, Caller, Token};
+use crate::access::{AuditEvent, Caller, Token, TraceId};
 use crate::api::Request;
 use crate::backup::{BackupRequest, Manifest};
 use crate::context::NodeContext;
@@ -68,17 +68,17 @@ pub(super) fn command_action(command: &Command) -> Action {
     Action { name, target, is_polled: false }
 }
 
-pub(super) fn record(context: &NodeContext, event: AuditEvent) {
+pub(super) fn record(context: &NodeContext, event: AuditEvent, trace_id: TraceId) {
     if context.access.security.get().is_some() {
         return context.access.audit(|| event);
     }
     let AuditEvent { action, target, outcome, .. } = event;
-    let action = format!("{action} {target}");
+    let what = format!("{action} {target}");
     // Applications change settings at any rate.
-    if action.starts_with("set ") {
-        tracing::debug!("administration: {}: {outcome}", action.trim_end());
+    if action == "set" {
+        tracing::debug!("administration: {}: {outcome} (request {trace_id})", what.trim_end());
     } else {
-        tracing::info!("administration: {}: {outcome}", action.trim_end());
+        tracing::info!("administration: {}: {outcome} (request {trace_id})", what.trim_end());
     }
 }
 

@@ -182,7 +182,7 @@ impl Shared {
             return Err(Error::not_applied(ErrorCode::Timeout, "the batch timed out before this item started"));
         }
         let call = Call { timeout, ..call.clone() };
-        let started = self.statistics.begin(&self.context, &item);
+        let started = self.statistics.begin(&self.context, &item, call.trace_id);
         let Outcome { completed, follow_up } = match item {
             Request::Get(get) => dispatch(&*self.data, call, get).await,
             Request::Put(put) => dispatch(&*self.data, call, put).await,

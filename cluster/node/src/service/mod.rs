@@ -47,7 +47,8 @@ pub(crate) use self::admission::Admission;
 use self::follow_up::FollowUps;
 pub(crate) use self::replicas::ReplicaService;
 use self::router::Handlers;
-use crate::access::{Caller, Origin};
+use self::statistics::Started;
+use crate::access::{Caller, Origin, TraceId};
 use crate::api::{Encoding, Reply, Request};
 use crate::context::{Call, NodeContext, Outcome, lane_of};
 use crate::flow::{Ending, InProgress, SLOW_MIN};
@@ -114,6 +115,7 @@ impl Service {
     ) {
         let is_forwarded = matches!(reply_to, ReplyTo::Node { .. });
         let sender_epoch = if let ReplyTo::Node { epoch, .. } = reply_to { epoch } else { 0 };
+        let trace_id = origin.trace_id.unwrap_or(TraceId::new(client.0, request));
         let mut started = None;
         let mut intercepted = None;
         let admitted = self.decode(origin, incoming).and_then(|(caller, decoded, timeout_micros)| {
@@ -121,7 +123,8 @@ impl Service {
                 self.handlers.monitor.statistics.count_released_encoding();
             }
             // The node that the client called counts a forwarded request.
-            started = (!is_forwarded).then(|| self.handlers.monitor.statistics.begin(&self.context, &decoded));
+            started =
+                (!is_forwarded).then(|| self.handlers.monitor.statistics.begin(&self.context, &decoded, trace_id));
             let timeout = self.context.timeout(timeout_micros);
             if let Some(interceptor) = self.context.interceptor.get() {
                 intercepted = Some(interceptor.begin(&decoded, (!is_forwarded).then_some(client), timeout));
@@ -131,7 +134,7 @@ impl Service {
                 rules::check_no_internal_keyspace(&decoded)?;
             }
             let slot = self.admission.admit(rules::class(&decoded), weight::bytes(&decoded), &self.context.metrics)?;
-            Ok((decoded, Call { caller, client, request, timeout, is_forwarded, sender_epoch }, slot))
+            Ok((decoded, Call { caller, client, request, trace_id, timeout, is_forwarded, sender_epoch }, slot))
         });
         let (decoded, call, slot) = match admitted {
             Ok(admitted) => admitted,
@@ -155,7 +158,7 @@ impl Service {
                 if let Some(substitute) = intercepted.as_mut().and_then(|request| request.substitute()) {
                     break 'handled Outcome::of(substitute);
                 }
-                service.execute(call, decoded).await
+                service.execute(call, decoded, started.as_mut()).await
             };
             if let Some(intercepted) = intercepted {
                 intercepted.end(reply.result.as_ref());
@@ -163,7 +166,7 @@ impl Service {
             if let Some(event) =
                 audited.and_then(|audited| service.auditor.event(&audited.0, audited.1, reply.result.as_ref().err()))
             {
-                audit::record(&service.context, event);
+                audit::record(&service.context, event, trace_id);
             }
             if let Some(started) = started {
                 service.handlers.monitor.statistics.end(&service.context, (started, began), &reply);
@@ -183,7 +186,7 @@ impl Service {
     }
 
     /// Runs a request once its class has room.
-    async fn execute(&self, mut call: Call, request: Request) -> Outcome<Reply> {
+    async fn execute(&self, mut call: Call, request: Request, started: Option<&mut Started>) -> Outcome<Reply> {
         let NodeContext { flow, metrics, world, .. } = &*self.context;
         let arrived = world.clock().now();
         let mut pass = None;
@@ -194,7 +197,11 @@ impl Service {
                 pass = Box::pin(flow.gate.enter(work, world.clock())).await;
             }
             let Some(pass) = &pass else { return Outcome::of(Err(self.shed())) };
-            call.timeout = call.timeout.saturating_sub(pass.began.saturating_since(arrived));
+            let queued = pass.began.saturating_since(arrived);
+            call.timeout = call.timeout.saturating_sub(queued);
+            if let Some(started) = started {
+                started.queued_micros = queued.as_micros() as u64;
+            }
         }
         let is_timed = pass.is_some() || matches!(request, Request::Metadata(_));
         let late_replies = metrics.replies_late.load(Ordering::Relaxed);

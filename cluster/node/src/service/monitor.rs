@@ -272,7 +272,13 @@ impl Monitor {
         let engines = [Some(replica.db()), group.map(Group::db)];
         let status = group.map(|group| group.view().status.clone());
         let stock = self.backups.stock();
+        let backlogs = *self.context.flow.backlogs.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let now_micros = coordinator.time_of_most().micros;
         Vitals {
+            transactions_open: backlogs.transactions.rows,
+            transaction_age: backlogs.transactions.age(now_micros),
+            rows_unpublished: backlogs.changes.rows,
+            feed_lag: backlogs.changes.age(now_micros),
             build: self.build(),
             is_ready: health.not_ready().is_none(),
             partitions_without_quorum: health.obstacles.partitions_without_quorum,

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World};
 
+use crate::access::TraceId;
 use crate::api::{Operation, Request};
 use crate::context::{Access, NodeContext, Target};
 use crate::hot::{COUNTED_ONE_IN, Count, Hot, Hottest};
@@ -30,6 +31,9 @@ pub(super) struct Started {
     counters: Arc<OperationCounters>,
     access: Option<Access>,
     key: Option<Bytes>,
+    trace_id: TraceId,
+    /// Its wait for admission.
+    pub(super) queued_micros: u64,
 }
 
 impl Started {
@@ -40,10 +44,10 @@ impl Started {
 }
 
 impl RequestStatistics {
-    pub(super) fn begin(&self, context: &NodeContext, request: &Request) -> Started {
+    pub(super) fn begin(&self, context: &NodeContext, request: &Request, trace_id: TraceId) -> Started {
         let Operation { name, keyspace, access, key } = request.operation();
         let counters = self.operations.of(name, keyspace, |keyspace| context.keyspaces().get(keyspace).is_some());
-        Started { counters, access, key: key.cloned() }
+        Started { counters, access, key: key.cloned(), trace_id, queued_micros: 0 }
     }
 
     /// Records a request's outcome and latency, and the request itself if it was slow.
@@ -54,7 +58,7 @@ impl RequestStatistics {
         {
             return started.refuse(error);
         }
-        let Started { counters, access, key } = started;
+        let Started { counters, access, key, trace_id, queued_micros } = started;
         let clock = context.world.clock();
         let report = completed.report.as_ref();
         let failure = completed.result.as_ref().err();
@@ -67,7 +71,18 @@ impl RequestStatistics {
             let keyspace = &counters.keyspace;
             let key = key.as_ref();
             let at = clock.wall();
-            self.requests.keep(&Ended { operation, is_write, keyspace, key, took_micros, report, failure, at });
+            self.requests.keep(&Ended {
+                operation,
+                is_write,
+                keyspace,
+                key,
+                trace_id,
+                queued_micros,
+                took_micros,
+                report,
+                failure,
+                at,
+            });
         }
     }
 

@@ -45,4 +45,12 @@ pub struct Vitals {
     pub requests_anonymous: u64,
     /// Requests that clients have sent in the encoding of 0.1.4 and earlier releases.
     pub requests_released_encoding: u64,
+    /// The unfinished transactions whose records this node holds, up to 128 for each partition.
+    pub transactions_open: usize,
+    /// The age of the oldest of those records.
+    pub transaction_age: Duration,
+    /// Its rows with changes that no feed has yet, up to 128 for each partition.
+    pub rows_unpublished: usize,
+    /// The time since the oldest of those rows was written.
+    pub feed_lag: Duration,
 }

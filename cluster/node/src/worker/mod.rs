@@ -3,12 +3,14 @@
 
 pub(crate) mod recheck;
 
+use std::fmt::Display;
 use std::time::Duration;
 
 use stormglass_world::{Clock, Tasks, World};
 
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
+use crate::metrics::Metrics;
 
 /// When a worker's next step runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,6 +52,14 @@ pub(crate) fn spawn<K: Worker>(context: &NodeContext, mut worker: K) {
             next = worker.step().await;
         }
     }));
+}
+
+/// Counts and logs a failed step of a job, which will be retried.
+pub(crate) fn report_failure(context: &NodeContext, job: &'static str, reason: &dyn Display) {
+    Metrics::add(&context.flow.counters.background_failures, 1);
+    if context.flow.failed_jobs.should_log(job, context.world.clock().now()) {
+        tracing::warn!("{job} failed and will be retried: {reason}");
+    }
 }
 
 /// The part of a worker's state that appears in `stormglass status`.

@@ -9,7 +9,7 @@
 //! A chosen row is on a majority, so some live replica has it. A pass reads only the active ranges (`replica/indexes/active.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -18,7 +18,7 @@ use stormglass_world::{Clock, Limit, World, probe};
 
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
-use crate::flow::SLOW_MIN;
+use crate::flow::{Backlogs, SLOW_MIN};
 use crate::interceptor::WorkerKind;
 use crate::internal_keys;
 use crate::metadata::{Keyspaces, TRANSACTIONS};
@@ -30,7 +30,7 @@ use crate::replication::transactions::finish_abandoned;
 use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::versioning::Stamp;
-use crate::worker::{Next, Worker};
+use crate::worker::{Next, Worker, report_failure};
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between passes over the agenda", 400, 20);
 
@@ -84,6 +84,7 @@ struct Pass {
     /// With the number of passes.
     lingering: Vec<(u32, Row)>,
     has_more: bool,
+    backlogs: Backlogs,
 }
 
 impl Agenda {
@@ -159,7 +160,12 @@ impl Agenda {
         let is_own = coordinator.proposes_for(partition);
         let due = coordinator.replica().due(partition, now_micros, ROWS_MAX).await.unwrap_or_default();
         pass.has_more |= is_own && due.len() == ROWS_MAX && due.iter().any(|due| due.is_expiry);
-        for Due { key, stamp, bytes, is_expiry } in due {
+        for Due { key, stamp, version, bytes, is_expiry } in due {
+            if has_records {
+                pass.backlogs.transactions.add(version.wall_micros());
+            } else if !is_expiry {
+                pass.backlogs.changes.add(version.wall_micros());
+            }
             let row = (coordinator.placement().keyspace(), key);
             let passes = self.seen.get(&row).filter(|seen| seen.0 == stamp).map_or(0, |seen| seen.1 + 1);
             if is_own && is_expiry {
@@ -202,12 +208,15 @@ impl Worker for Agenda {
         // An entry that is due at once has the time 0.
         let now_micros = base.time_of_most().micros.max(1);
         self.activate(&base, now_micros);
+        let publish = |backlogs| *context.flow.backlogs.lock().unwrap_or_else(PoisonError::into_inner) = backlogs;
         if self.keyspaces.is_empty() {
+            publish(Backlogs::default());
             self.group.keyspaces_changed(&self.catalog).await;
             return Next::Continue;
         }
         let began = context.world.clock().now();
         let mut pass = self.scan_active(&base, now_micros).await;
+        publish(pass.backlogs);
         let scanning = context.world.clock().now().saturating_since(began);
         // The longest wait first. A row that was tried starts anew, so one that keeps failing holds up no other.
         pass.lingering.sort_by_key(|(passes, _)| std::cmp::Reverse(*passes));
@@ -218,7 +227,10 @@ impl Worker for Agenda {
         let mut has_failed = false;
         for rows in rows.chunks(AT_ONCE) {
             let results = together(rows.iter().map(|row| Box::pin(self.attend(row))).collect()).await;
-            has_failed |= results.iter().any(Result::is_err);
+            if let Some(error) = results.into_iter().find_map(Result::err) {
+                report_failure(&context, "finishing a transaction, a change or an expiry", &error.code);
+                has_failed = true;
+            }
         }
         if !rows.is_empty() || self.seen.is_empty() {
             let is_slow = !rows.is_empty() && context.world.clock().now().saturating_since(began) > scanning + SLOW_MIN;

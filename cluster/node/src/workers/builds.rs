@@ -24,7 +24,7 @@ use crate::outcome::{Error, Level};
 use crate::replication::transactions::claims::Claims;
 use crate::replication::{Store, scan};
 use crate::rpc::together;
-use crate::worker::{Next, Worker};
+use crate::worker::{Next, Worker, report_failure};
 
 const PAGE_ROWS: Limit<usize> = Limit::new("rows in a page of a build", 200, 2);
 const AT_ONCE: usize = 32;
@@ -137,7 +137,10 @@ impl Builder {
         progress.report.rows_seen = progress.found.rows_seen;
         progress.report.obstacle = next.as_ref().err().map(|error| without_advice(&error.message));
         let pause = match next {
-            Err(_) => retry,
+            Err(error) => {
+                report_failure(&self.context, "building a feed or a unique index", &error.code);
+                retry
+            }
             Ok(Some(next)) => {
                 // A slice would hold a replica's whole reply.
                 progress.from = Bytes::copy_from_slice(&next);

@@ -3,33 +3,35 @@
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::{Batch, Db, ScanLimits};
 use stormglass_group::Group;
 use stormglass_world::{AnyWorld, probe};
 
+use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
 use crate::replica::{
     DroppedIds, GcWatermarks, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace,
 };
 use crate::ring::PartitionId;
-use crate::worker::{Next, Worker};
+use crate::worker::{Next, Worker, report_failure};
 
 /// The retry delay after a failed deletion. A full disk may regain space, and a corrupt block may be rebuilt.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// See the module.
 pub(crate) struct DroppedKeyspaces {
-    db: Db<AnyWorld>,
+    context: Arc<NodeContext>,
     group: Group,
     dropped: DroppedIds,
     deleted: BTreeSet<u32>,
 }
 
 impl DroppedKeyspaces {
-    pub(crate) fn new(db: Db<AnyWorld>, group: Group, dropped: DroppedIds) -> Self {
-        Self { db, group, dropped, deleted: BTreeSet::new() }
+    pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
+        let dropped = context.coordinator().replica().dropped.clone();
+        Self { context, group, dropped, deleted: BTreeSet::new() }
     }
 }
 
@@ -40,7 +42,10 @@ impl Worker for DroppedKeyspaces {
         let keyspaces = self.group.keyspaces();
         for keyspace in keyspaces.removed() {
             self.dropped.insert(keyspace);
-            if !self.deleted.contains(&keyspace) && forget(&self.db, keyspace).await.is_err() {
+            if !self.deleted.contains(&keyspace)
+                && let Err(error) = forget(&self.context.db(), keyspace).await
+            {
+                report_failure(&self.context, "deleting a dropped keyspace", &error);
                 probe("keyspaces: a deletion is retried");
                 return Next::Sleep(RETRY);
             }

@@ -21,7 +21,7 @@ use crate::hints::Hints;
 use crate::interceptor::WorkerKind;
 use crate::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
 use crate::replica::Refusal;
-use crate::worker::{Next, Status, Worker, spawn, unless_zero};
+use crate::worker::{Next, Status, Worker, report_failure, spawn, unless_zero};
 
 const RECLAIM_INTERVAL_MILLIS: Limit<u64> = Limit::new("milliseconds between reclaims of space", 5_000, 100);
 const FULL_DISK_INTERVAL: Duration = Duration::from_millis(500);
@@ -234,7 +234,9 @@ impl Worker for Scrubber {
         let first = self.rng.next_u64() % (tables.len() as u64 + 1);
         tables.rotate_left(first as usize);
         for table in tables {
-            let _ = self.maintenance.scrub(table.number).await;
+            if let Err(error) = self.maintenance.scrub(table.number).await {
+                report_failure(context, "scrubbing a table", &error);
+            }
             context.sleep(Duration::from_millis(table.bytes * 1_000 / SCRUB_BYTES_PER_SECOND)).await;
         }
         Next::Sleep(SCRUB_PAUSE)

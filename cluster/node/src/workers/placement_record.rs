@@ -23,7 +23,7 @@ use crate::replica::{store_system_record, system_key};
 use crate::replica_set::NewDisk;
 use crate::ring::{Arrangement, Handover, PartitionId, Placement};
 use crate::startup::StartError;
-use crate::worker::{Next, Worker};
+use crate::worker::{Next, Worker, report_failure};
 use crate::world::NodeId;
 
 const NAME: &[u8] = b"placement";
@@ -100,7 +100,8 @@ impl Worker for EpochKeeper {
         let is_stored = placement.epoch() <= epochs.stored();
         let kept = if is_stored { Ok(()) } else { keep(coordinator.replica().db(), &placement).await };
         epochs.store(kept.is_ok().then_some(placement.epoch()));
-        if kept.is_err() {
+        if let Err(error) = kept {
+            report_failure(context, "storing the placement", &error);
             probe("placement: storing an epoch is retried");
             // A full disk may regain space. On a failed disk, the retries fail until the node restarts.
             return Next::Sleep(PAUSE);

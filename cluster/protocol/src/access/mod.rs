@@ -18,7 +18,7 @@ use std::sync::Arc;
 use stormglass_world::ClientId;
 
 pub use self::grants::{ALL_KEYSPACES, Grants, Need};
-pub use self::policy::{Caller, Credential, Origin, Policy};
+pub use self::policy::{Caller, Credential, Origin, Policy, TraceId};
 pub use self::principals::{Principal, Principals, Token, check_principal_name};
 
 /// What a node needs from the program that secures it.

@@ -48,18 +48,40 @@ pub struct Origin {
     pub credential: Credential,
     /// The other end of its connection, for the audit log.
     pub address: Option<SocketAddr>,
+    /// The id of the HTTP request that it serves.
+    pub trace_id: Option<TraceId>,
+}
+
+/// Identifies a client's request in logs and replies.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct TraceId {
+    source: u64,
+    number: u64,
+}
+
+impl TraceId {
+    /// The request with this number, of a client or a listener with a random id.
+    pub fn new(source: u64, number: u64) -> Self {
+        Self { source, number }
+    }
+}
+
+impl fmt::Display for TraceId {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{:016x}-{}", self.source, self.number)
+    }
 }
 
 impl Origin {
     /// A client at this address.
     pub fn new(credential: Credential, address: SocketAddr) -> Self {
-        Self { credential, address: Some(address) }
+        Self { credential, address: Some(address), trace_id: None }
     }
 }
 
 impl From<Credential> for Origin {
     fn from(credential: Credential) -> Self {
-        Self { credential, address: None }
+        Self { credential, address: None, trace_id: None }
     }
 }
 

@@ -61,7 +61,8 @@ impl<W: Dial> Served<W> {
                 }
             },
         };
-        let origin = Origin::new(credential, connection.remote);
+        let mut origin = Origin::new(credential, connection.remote);
+        origin.trace_id = head.extensions.get().copied();
         if endpoint.rule == Rule::Public {
             return Ok(Identity { origin, caller: None });
         }

@@ -24,13 +24,14 @@ use stormglass_node::access::{AuditEvent, Credential, Origin};
 use stormglass_node::node::Node;
 use stormglass_node::world::ClusterWorld;
 use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::compression::Coding;
 use super::connection::Connection;
 use super::origin::guard;
 use super::{Listener, accept, bodies_bytes_max};
 use crate::local::{Database, Databases};
+use crate::metrics::Responses;
 use crate::security::{AccessKeys, NodeSecurity, Signature, claimed_identity};
 
 /// How long a health check waits for the other replicas.
@@ -59,6 +60,7 @@ struct Served {
     bodies: Semaphore,
     bodies_bytes: usize,
     has_known_leader: AtomicBool,
+    responses: Arc<Responses>,
 }
 
 /// Serves DynamoDB's protocol until `stop` completes, then finishes in-flight requests.
@@ -87,7 +89,7 @@ pub(super) async fn serve_local(mut listener: Listener, databases: Arc<Databases
 }
 
 async fn run(
-    Listener { socket, site, connections_max }: Listener,
+    Listener { responses, socket, site, connections_max }: Listener,
     backend: Backend,
     keys: Option<AccessKeys>,
     bodies_bytes: usize,
@@ -101,6 +103,7 @@ async fn run(
         bodies: Semaphore::new(bodies_bytes),
         bodies_bytes,
         has_known_leader: AtomicBool::new(false),
+        responses,
     };
     let router = Router::new()
         .route("/", get(health).post(answer))
@@ -121,7 +124,10 @@ async fn health(State(served): State<Arc<Served>>) -> (StatusCode, &'static str)
 
 async fn answer(State(served): State<Arc<Served>>, request: Request) -> Response {
     let (head, body) = request.into_parts();
+    let began = Instant::now();
     let mut reply = served.execute(&head, body).await.unwrap_or_else(|error| served.refusals.refuse(error));
+    let target = head.headers.get("x-amz-target").and_then(|target| target.to_str().ok()).unwrap_or_default();
+    served.responses.dynamodb.note(target, reply.error, began.elapsed());
     let mut response = Response::new(());
     *response.status_mut() = StatusCode::from_u16(reply.status).expect("the status is a constant");
     let headers = response.headers_mut();
@@ -175,7 +181,8 @@ impl Served {
         let signature = self.claim(&head.headers).map_err(|error| self.audited(connection, error))?;
         let digest = signature.as_ref().and_then(Signature::token_digest);
         let credential = digest.map_or(Credential::None, |digest| Credential::Token(digest.into()));
-        let origin = Origin::new(credential, connection.remote);
+        let mut origin = Origin::new(credential, connection.remote);
+        origin.trace_id = head.extensions.get().copied();
         let length = body.size_hint().exact().unwrap_or(BODY_BYTES_MAX as u64);
         let length = usize::try_from(length).ok().filter(|length| *length <= BODY_BYTES_MAX).ok_or_else(too_long)?;
         if let Some(slot) = &connection.slot {

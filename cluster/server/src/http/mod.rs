@@ -30,6 +30,7 @@ mod origin;
 mod parameters;
 mod problem;
 mod queries;
+mod request_ids;
 mod response;
 mod schemas;
 #[doc(hidden)]
@@ -83,7 +84,7 @@ struct Served<W: Dial> {
     console: Console<W>,
     /// The OpenAPI document, set once all routes are declared.
     openapi: OnceLock<String>,
-    responses: Responses,
+    responses: Arc<Responses>,
     /// Ends the streams of events.
     stopping: watch::Sender<bool>,
 }
@@ -114,6 +115,7 @@ impl<W: Dial> Served<W> {
 
 /// A bound address, and the origins whose pages may use it.
 pub struct Listener {
+    responses: Arc<Responses>,
     socket: TcpListener,
     site: Site,
     connections_max: usize,
@@ -134,6 +136,12 @@ impl Listener {
         self
     }
 
+    /// Counts this listener's responses in the metrics that `api` serves.
+    #[must_use]
+    pub fn with_metrics_of(self, api: &Self) -> Self {
+        Self { responses: api.responses.clone(), ..self }
+    }
+
     /// The bound address.
     pub fn local_addr(&self) -> std::io::Result<SocketAddr> {
         self.socket.local_addr()
@@ -149,6 +157,7 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
         origins.extend(format!("http://{address}").parse());
     }
     Ok(Listener {
+        responses: Arc::default(),
         socket,
         site: Site { origins, admits_any_origin: false, origin_option: "serve --http-origin", security },
         connections_max: CONNECTIONS_MAX,
@@ -157,7 +166,7 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
 
 /// Serves until `stop` completes, then finishes in-flight requests. `fixed` lists the members of a cluster without metadata.
 pub async fn serve<W: Dial>(
-    Listener { socket, site, connections_max }: Listener,
+    Listener { responses, socket, site, connections_max }: Listener,
     (node, world): (&Node<W>, &W),
     fixed: BTreeMap<NodeId, String>,
     stop: impl Future<Output = ()>,
@@ -172,7 +181,7 @@ pub async fn serve<W: Dial>(
         identities: Mutex::new(world.rng("documents")),
         console: Console::new(fixed),
         openapi: OnceLock::new(),
-        responses: Responses::default(),
+        responses,
     };
     let security = site.security.clone();
     let stop = async {

@@ -114,7 +114,7 @@ impl Site {
 pub(super) async fn guard(
     State(site): State<Arc<Site>>,
     Extension(connection): Extension<Connection>,
-    request: Request,
+    mut request: Request,
     next: Next,
 ) -> Response {
     let forbidden = |reason| Problem::bad_request(reason).with_status(StatusCode::FORBIDDEN);
@@ -123,12 +123,15 @@ pub(super) async fn guard(
     let shared = admitted.as_ref().ok().cloned().flatten();
     let is_preflight =
         request.method() == Method::OPTIONS && request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD);
+    let id = super::request_ids::next();
+    request.extensions_mut().insert(id);
     let mut response = match admitted {
         Err(problem) => problem.into_response(),
         Ok(Some(_)) if is_preflight => StatusCode::NO_CONTENT.into_response(),
         Ok(_) => next.run(request).await,
     };
     let headers = response.headers_mut();
+    super::request_ids::add_to(headers, id);
     if let Some(origin) = shared {
         share_with(origin, headers);
     }

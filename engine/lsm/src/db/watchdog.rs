@@ -21,6 +21,7 @@ use super::handle::Handle;
 use super::{Db, directory};
 use crate::erased::BoxFuture;
 use crate::error::Error;
+use crate::latencies::{Latencies, LatencyHistogram};
 use crate::world::{Clock, Disk, DiskErrorKind, File, Instant, TaskHandle, Tasks, World};
 
 const PROBE: &str = "PROBE";
@@ -29,6 +30,7 @@ const PROBE: &str = "PROBE";
 #[derive(Debug, Default)]
 pub(super) struct Watchdog {
     pub(super) commit: Stopwatch,
+    pub(super) syncs: Latencies,
     probe: Stopwatch,
     probe_turn: tokio::sync::Mutex<()>,
     probe_failure: ArcSwapOption<Error>,
@@ -63,6 +65,12 @@ impl<W: World> Db<W> {
     /// How long the commit or the [probe](Db::probe_disk) in progress has been waiting for the disk; zero if there is none.
     pub fn stalled_for(&self) -> Duration {
         self.handle.stalled_for()
+    }
+
+    /// How long the syncs of the WAL have taken.
+    #[doc(hidden)]
+    pub fn sync_latencies(&self) -> LatencyHistogram {
+        self.handle.core.watchdog.syncs.histogram()
     }
 
     /// Writes and syncs a small file in the data directory, to learn whether its disk accepts writes. It also works on a poisoned
@@ -107,6 +115,15 @@ impl Handle {
     fn probe_failure(&self) -> Option<Error> {
         self.core.watchdog.probe_failure.load().as_deref().cloned()
     }
+}
+
+/// Records how long a sync of the WAL takes.
+pub(super) async fn timed_sync<T>(core: &Core, sync: impl Future<Output = T>) -> T {
+    let clock = core.world.clock();
+    let began = clock.read_again();
+    let synced = sync.await;
+    core.watchdog.syncs.note(clock.read_again().saturating_since(began).as_micros() as u64);
+    synced
 }
 
 async fn probe(core: &Core) -> Result<(), Error> {

@@ -33,7 +33,7 @@ use crate::register::{Effect, Update, Wanted, Written};
 use crate::replication::{propose, scan};
 use crate::rpc::together;
 use crate::wire::MigrationState;
-use crate::worker::{Next, Worker};
+use crate::worker::{Next, Worker, report_failure};
 
 /// Documents per scan page.
 const PAGE: usize = 200;
@@ -189,8 +189,10 @@ impl Worker for Backfill {
         let mut pause = PAUSE;
         if self.group.view().status.role == "leader" {
             for name in open {
-                if let Ok(true) = Box::pin(self.reshape_page(name, &keyspaces)).await {
-                    pause = clock.now().saturating_since(began).max(PAUSE_MIN);
+                match Box::pin(self.reshape_page(name, &keyspaces)).await {
+                    Ok(true) => pause = clock.now().saturating_since(began).max(PAUSE_MIN),
+                    Ok(false) => {}
+                    Err(error) => report_failure(&self.context, "migrating documents", &error.code),
                 }
             }
         }

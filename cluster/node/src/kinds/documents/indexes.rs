@@ -24,7 +24,7 @@ use crate::outcome::{Error, ErrorCode};
 use crate::replica::IndexWork;
 use crate::ring::Placement;
 use crate::wire::{IndexQuery, IndexState, QueryCost};
-use crate::worker::{Next, Worker};
+use crate::worker::{Next, Worker, report_failure};
 
 /// The retry delay after an index build or drop fails.
 const RETRY: Duration = Duration::from_secs(1);
@@ -156,7 +156,10 @@ impl Worker for IndexBuilder {
                 let wanted = keyspaces.indexes(name).iter().map(|(_, index)| (index.id, index.on.definition()));
                 let work = coordinator.replica().keep_indexes(&wanted.collect::<Vec<_>>()).await;
                 is_more |= work == Ok(IndexWork::More);
-                has_failed |= work.is_err();
+                if let Err(refusal) = work {
+                    report_failure(&self.context, "building an index", &refusal.reason);
+                    has_failed = true;
+                }
             }
         }
         match (is_more, has_failed) {

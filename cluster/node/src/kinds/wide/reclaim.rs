@@ -13,7 +13,7 @@ use stormglass_world::{Clock, World, probe};
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
 use crate::repair::Repairs;
-use crate::worker::{Next, Worker};
+use crate::worker::{Next, Worker, report_failure};
 
 /// The pause between passes.
 const INTERVAL: Duration = Duration::from_secs(60);
@@ -65,8 +65,13 @@ impl CellReclaimer {
                     }
                     let (clock, began) = (context.world.clock(), context.world.clock().now());
                     // If the disk is full or unreadable, a later pass retries.
-                    let Ok(page) = replica.reclaim_page(partition, &mut reclaimer, &next).await else { break };
-                    from = page;
+                    from = match replica.reclaim_page(partition, &mut reclaimer, &next).await {
+                        Ok(next) => next,
+                        Err(refusal) => {
+                            report_failure(context, "removing expired cells", &refusal.reason);
+                            break;
+                        }
+                    };
                     let throttle = THROTTLE[usize::from(self.repairs.is_awaited())];
                     context.sleep(clock.now().saturating_since(began) * throttle).await;
                     if replica.newer_epoch().is_some() {

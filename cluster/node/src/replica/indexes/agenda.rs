@@ -30,6 +30,8 @@ pub(crate) const AGENDA: u64 = 0;
 pub(crate) struct Due {
     pub(crate) key: Bytes,
     pub(crate) stamp: Stamp,
+    /// Unlike the stamp, it stays when the row is proposed again.
+    pub(crate) version: Stamp,
     pub(crate) bytes: usize,
     pub(crate) is_expiry: bool,
 }
@@ -130,6 +132,7 @@ impl Replica {
                 Some(row) => due.push(Due {
                     key,
                     stamp: row.row.stamp,
+                    version: row.version(),
                     bytes: row.stored.len(),
                     is_expiry: row.due_for_feed() > Some(0),
                 }),

@@ -20,6 +20,7 @@ use crate::api::{
 use crate::context::{NodeContext, Running};
 use crate::internal_keys;
 use crate::limits::MAX_TRANSACTION_BYTES;
+use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
 use crate::register::Condition;
 use crate::ring::PartitionId;
@@ -65,7 +66,15 @@ pub(super) async fn run(
     running.change(Phase::Pending, Phase::Aborted);
     let settled_at = attempt.is_in_doubt.then(|| plan.deadline + context.config.max_clock_offset);
     Leftovers { keys: Vec::from_iter(attempt.held), settled_at, running }.spawn(context).await;
-    match result? {
+    let reply = result?;
+    let counters = &context.flow.counters;
+    match &reply {
+        None => Metrics::add(&counters.transactions_aborted, 1),
+        Some(reply) if reply.is_replay => {}
+        Some(reply) if reply.is_committed => Metrics::add(&counters.transactions_committed, 1),
+        Some(_) => Metrics::add(&counters.transactions_cancelled, 1),
+    }
+    match reply {
         None if plan.never_waits => {
             Ok(Some(cancelled(plan.items.iter().map(|_| ItemReply::unread().failed(conflict())))))
         }

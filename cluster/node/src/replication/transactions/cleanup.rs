@@ -13,6 +13,7 @@ use crate::api::{AwaitTransaction, KeyOf, Phase, PhaseReply};
 use crate::context::{NodeContext, Running};
 use crate::internal_keys;
 use crate::metadata::TRANSACTIONS;
+use crate::metrics::Metrics;
 use crate::outcome::Error;
 use crate::register::Upkeep;
 use crate::rpc::together;
@@ -80,7 +81,9 @@ pub(crate) async fn finish_abandoned(context: &NodeContext, id: TransactionId) -
     if record.state() == Phase::Committed {
         probe("transaction: a worker finishes a committed one");
     }
-    finish(context, &records, (id, record.status()), &record.keys).await
+    finish(context, &records, (id, record.status()), &record.keys).await?;
+    Metrics::add(&context.flow.counters.transactions_recovered, 1);
+    Ok(())
 }
 
 async fn finish(

@@ -18,6 +18,7 @@ use crate::api::{AwaitTransaction, Phase, PhaseReply, RegisterCommand, RegisterO
 use crate::context::{NodeContext, Target};
 use crate::internal_keys;
 use crate::metadata::TRANSACTIONS;
+use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::register::{Current, Ended, Resolution, Upkeep};
 use crate::replication::store::{Store, out_of_time};
@@ -82,6 +83,7 @@ pub(crate) fn pass<'a>(
         match obstacle {
             Ended::Blocked(Some(holder)) => {
                 probe("transaction: a write meets an intent");
+                Metrics::add(&context.flow.counters.intents_met, 1);
                 let id = holder.transaction;
                 let (wounds, waits) = match approach {
                     Approach::Competing(own) => {
@@ -107,6 +109,7 @@ pub(crate) fn pass<'a>(
             }
             Ended::Covered(current, intent) => {
                 probe("transaction: a read meets an intent");
+                Metrics::add(&context.flow.counters.intents_met, 1);
                 context.stall("a read stalls before it asks about an intent").await;
                 let id = intent.holder.transaction;
                 let has_expired =

@@ -10,12 +10,11 @@
 //! Recording a request takes four atomic additions. Everything else is computed on read.
 
 mod compat;
-mod latencies;
 mod operations;
 mod requests;
 mod samples;
 
-pub use latencies::LatencyHistogram;
+pub use engine::latencies::LatencyHistogram;
 pub use operations::OperationCount;
 pub(crate) use operations::{OperationCounters, Operations};
 pub(crate) use requests::{Ended, Requests, add_key};

@@ -5,15 +5,17 @@
 //! ```
 
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use engine::latencies::{Counts, Latencies, LatencyHistogram};
 use engine::world::WallTime;
 use serde_json::{Map, Value, json};
 
-use super::latencies::{Counts, Latencies, LatencyHistogram};
+use crate::access::TraceId;
 use crate::outcome::{ConsistencyReport, Error, Said};
 
 /// The slow request threshold, in microseconds.
@@ -26,6 +28,9 @@ const FAILURE_MICROS: u64 = 15_000_000;
 const KEPT_MAX: usize = 256;
 const KEY_BYTES_MAX: usize = 256;
 
+/// The slow requests that are logged between two samples.
+const LOGGED_MAX: u64 = 10;
+
 /// A request that has ended.
 pub(crate) struct Ended<'a> {
     pub(crate) operation: &'static str,
@@ -33,10 +38,41 @@ pub(crate) struct Ended<'a> {
     pub(crate) keyspace: &'a str,
     /// A scan has no key, and no report.
     pub(crate) key: Option<&'a Bytes>,
+    pub(crate) trace_id: TraceId,
+    /// The part of its time in which it waited for admission.
+    pub(crate) queued_micros: u64,
     pub(crate) took_micros: u64,
     pub(crate) report: Option<&'a ConsistencyReport>,
     pub(crate) failure: Option<&'a Error>,
     pub(crate) at: WallTime,
+}
+
+impl Ended<'_> {
+    /// It has neither the key nor the error's message, which may quote a value.
+    fn log_line(&self) -> String {
+        let Self { operation, trace_id, queued_micros, took_micros, .. } = *self;
+        let running = took_micros.saturating_sub(queued_micros);
+        let mut stages = vec![format!("admission {}", millis(queued_micros))];
+        if let Some(report) = self.report {
+            let replicas = report.decisive().map_or(running, |(micros, _)| micros.min(running));
+            let answers = report.answers.iter().map(|(node, answer)| match answer.after_micros {
+                Some(micros) => format!("{node} {}", millis(micros)),
+                None => format!("{node} no answer"),
+            });
+            stages.push(format!("replicas {} ({})", millis(replicas), answers.collect::<Vec<_>>().join(", ")));
+            stages.push(format!("coordinator {}", millis(running - replicas)));
+        } else {
+            stages.push(format!("execution {}", millis(running)));
+        }
+        let place = if self.keyspace.is_empty() { String::new() } else { format!(" in {}", self.keyspace) };
+        let outcome = self.failure.map_or("ok", |failure| failure.code.as_str());
+        let took = millis(took_micros);
+        format!("slow request {trace_id}: {operation}{place}: {outcome} after {took}: {}", stages.join(", "))
+    }
+}
+
+fn millis(micros: u64) -> String {
+    format!("{:.1} ms", micros as f64 / 1_000.0)
 }
 
 #[derive(Debug)]
@@ -45,6 +81,8 @@ struct Slow {
     is_write: bool,
     keyspace: String,
     key: Option<Bytes>,
+    trace_id: TraceId,
+    queued_micros: u64,
     took_micros: u64,
     report: Option<ConsistencyReport>,
     failure: Option<String>,
@@ -57,6 +95,7 @@ pub(crate) struct Requests {
     reads: Latencies,
     writes: Latencies,
     slow: Mutex<VecDeque<Slow>>,
+    slow_in_interval: AtomicU64,
     /// The time and reason of the last failure.
     failure: Mutex<Option<(WallTime, String)>>,
 }
@@ -84,7 +123,7 @@ impl Requests {
     /// Keeps a slow request.
     #[cold]
     pub(crate) fn keep(&self, ended: &Ended<'_>) {
-        let Ended { operation, is_write, took_micros, at, .. } = *ended;
+        let Ended { operation, is_write, trace_id, queued_micros, took_micros, at, .. } = *ended;
         let key = ended.key.map(|key| Bytes::copy_from_slice(&key[..key.len().min(KEY_BYTES_MAX)]));
         let keyspace = ended.keyspace.to_string();
         let report = ended.report.cloned();
@@ -93,7 +132,30 @@ impl Requests {
         if slow.len() == KEPT_MAX {
             slow.pop_front();
         }
-        slow.push_back(Slow { operation, is_write, keyspace, key, took_micros, report, failure, at });
+        slow.push_back(Slow {
+            operation,
+            is_write,
+            keyspace,
+            key,
+            trace_id,
+            queued_micros,
+            took_micros,
+            report,
+            failure,
+            at,
+        });
+        drop(slow);
+        if self.slow_in_interval.fetch_add(1, Ordering::Relaxed) < LOGGED_MAX {
+            tracing::info!("{}", ended.log_line());
+        }
+    }
+
+    /// Lets further slow requests into the log.
+    pub(crate) fn end_interval(&self) {
+        let omitted = self.slow_in_interval.swap(0, Ordering::Relaxed).saturating_sub(LOGGED_MAX);
+        if omitted > 0 {
+            tracing::info!("{omitted} more requests were slow; `stormglass system requests` lists the latest");
+        }
     }
 
     /// How long reads and writes have taken so far.
@@ -131,6 +193,8 @@ impl Slow {
         row.insert("because".to_string(), report.map_or_else(unreported, because).into());
         row.insert("failure".to_string(), self.failure.clone().into());
         row.insert("answers".to_string(), answers.collect());
+        row.insert("request_id".to_string(), self.trace_id.to_string().into());
+        row.insert("queued_micros".to_string(), self.queued_micros.into());
         Value::Object(row)
     }
 }
@@ -155,7 +219,6 @@ pub(crate) fn add_key(row: &mut Map<String, Value>, key: &[u8]) {
 
 /// Explains what a request waited for.
 pub(crate) fn because(report: &ConsistencyReport) -> String {
-    let millis = |micros: u64| format!("{:.1} ms", micros as f64 / 1_000.0);
     let Some((decisive, node)) = report.decisive() else {
         let (answered, missing): (Vec<_>, Vec<_>) =
             report.answers.iter().partition(|(_, answer)| answer.has_answered());
@@ -216,6 +279,25 @@ mod tests {
     }
 
     #[test]
+    fn the_stages_in_the_log_add_up_and_no_key_is_named() {
+        let ended = Ended {
+            operation: "put",
+            is_write: true,
+            keyspace: "orders",
+            key: Some(&Bytes::from_static(b"secret")),
+            trace_id: TraceId::new(0xab, 7),
+            queued_micros: 20_000,
+            took_micros: 200_000,
+            report: Some(&report(200_000, &[(1, Some(2_000)), (2, Some(179_000)), (3, None)])),
+            failure: None,
+            at: WallTime::default(),
+        };
+        let expected = "slow request 00000000000000ab-7: put in orders: ok after 200.0 ms: admission 20.0 ms, \
+                        replicas 179.0 ms (n1 2.0 ms, n2 179.0 ms, n3 no answer), coordinator 1.0 ms";
+        assert_eq!(ended.log_line(), expected);
+    }
+
+    #[test]
     fn only_slow_requests_are_kept_and_only_the_latest() {
         let requests = Requests::default();
         let key = Bytes::from_static(b"\xffk");
@@ -228,6 +310,8 @@ mod tests {
                     is_write: true,
                     keyspace: "",
                     key: Some(&key),
+                    trace_id: TraceId::default(),
+                    queued_micros: 0,
                     took_micros,
                     report: Some(&report),
                     failure: None,

@@ -7,9 +7,8 @@
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
+use engine::latencies::Counts;
 use serde::Serialize;
-
-use super::latencies::Counts;
 
 /// An hour, with a sample every five seconds.
 const KEPT_MAX: usize = 720;

@@ -37,6 +37,7 @@ use super::recent::Recent;
 use super::request::{self, Request, Work, WriteRequest};
 use super::space::{WAL_BYTES_PER_CHECK, puts_something};
 use super::watch::watched;
+use super::watchdog::timed_sync;
 use super::write::Submitted;
 use crate::error::Error;
 use crate::format::Sequence;
@@ -416,7 +417,7 @@ impl Committer {
         self.writer.append(&appends).await?;
         linger(&core.world, "a commit waits between its append and its sync").await;
         match core.options.durability {
-            Durability::Always => self.writer.sync().await,
+            Durability::Always => timed_sync(core, self.writer.sync()).await,
             Durability::Interval(_) | Durability::None => {
                 self.schedule_sync(core);
                 Ok(())
@@ -494,7 +495,7 @@ impl Committer {
         if let Some(cause) = &core.trouble().poisoned {
             return Err(Error::Poisoned { cause: Arc::clone(cause) });
         }
-        let synced = self.writer.sync().await;
+        let synced = timed_sync(core, self.writer.sync()).await;
         self.report(core);
         synced.map(|()| self.promise(core)).map_err(|cause| Error::CommitFailed { cause: core.poison(cause) })
     }

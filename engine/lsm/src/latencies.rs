@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 /// Up to 2^32 microseconds, more than an hour.
 const BUCKETS: usize = 4 * 31;
 
-/// A cumulative latency histogram, since the node started.
+/// A cumulative latency histogram, since the start.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LatencyHistogram {
     /// Latencies in microseconds, and how many requests took at most that long.
@@ -22,7 +22,7 @@ pub struct LatencyHistogram {
 
 /// A lock-free latency recorder.
 #[derive(Debug)]
-pub(super) struct Latencies {
+pub struct Latencies {
     buckets: Box<[AtomicU64]>,
     sum_micros: AtomicU64,
 }
@@ -51,13 +51,15 @@ fn end_of(bucket: usize) -> u64 {
 }
 
 impl Latencies {
-    pub(super) fn note(&self, micros: u64) {
+    /// Records one latency.
+    #[inline]
+    pub fn note(&self, micros: u64) {
         self.buckets[bucket_of(micros)].fetch_add(1, Ordering::Relaxed);
         self.sum_micros.fetch_add(micros, Ordering::Relaxed);
     }
 
     /// Exports one bucket per power of two, from 64 microseconds to about a minute.
-    pub(super) fn histogram(&self) -> LatencyHistogram {
+    pub fn histogram(&self) -> LatencyHistogram {
         let counts = self.counts().0;
         let until =
             |power: u32| (end_of(bucket_of((1 << power) - 1)), counts[..=bucket_of((1 << power) - 1)].iter().sum());
@@ -65,29 +67,30 @@ impl Latencies {
         LatencyHistogram { at_most, count: counts.iter().sum(), sum_micros: self.sum_micros.load(Ordering::Relaxed) }
     }
 
-    pub(super) fn counts(&self) -> Counts {
+    /// The counts so far.
+    pub fn counts(&self) -> Counts {
         Counts(self.buckets.iter().map(|count| count.load(Ordering::Relaxed)).collect())
     }
 }
 
 /// A snapshot of the bucket counts.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Counts(Vec<u64>);
+pub struct Counts(Vec<u64>);
 
 impl Counts {
     /// The counts added since `earlier`.
-    pub(crate) fn since(&self, earlier: &Self) -> Self {
+    pub fn since(&self, earlier: &Self) -> Self {
         let before = |bucket| earlier.0.get(bucket).copied().unwrap_or(0);
         Self(self.0.iter().enumerate().map(|(bucket, count)| count.saturating_sub(before(bucket))).collect())
     }
 
     /// The total count.
-    pub(crate) fn all(&self) -> u64 {
+    pub fn all(&self) -> u64 {
         self.0.iter().sum()
     }
 
     /// The latency at this quantile (in thousandths), in microseconds; `None` if there were no requests.
-    pub(crate) fn permille(&self, permille: u64) -> Option<u64> {
+    pub fn permille(&self, permille: u64) -> Option<u64> {
         let wanted = (self.all() * permille).div_ceil(1_000).max(1);
         let mut passed = 0;
         let found = self.0.iter().position(|count| {

@@ -1,0 +1,39 @@
+//! Logs the failures of background jobs. Jobs retry often, so each gets at most one line a minute.
+//! Streaming, backups and the engine's own jobs report their failures themselves.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use stormglass_world::Instant;
+
+const LOG_INTERVAL: Duration = Duration::from_secs(60);
+
+/// When each job may be logged again.
+#[derive(Default)]
+pub(crate) struct FailedJobs(Mutex<BTreeMap<&'static str, Instant>>);
+
+impl FailedJobs {
+    pub(crate) fn should_log(&self, job: &'static str, now: Instant) -> bool {
+        let mut jobs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let next = jobs.entry(job).or_default();
+        let is_due = now >= *next;
+        if is_due {
+            *next = now + LOG_INTERVAL;
+        }
+        is_due
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_job_that_keeps_failing_is_logged_once_a_minute_and_hides_no_other() {
+        let jobs = FailedJobs::default();
+        let logged = [("a", 0), ("a", 59), ("b", 59), ("a", 60)]
+            .map(|(job, seconds)| jobs.should_log(job, Instant::default() + Duration::from_secs(seconds)));
+        assert_eq!(logged, [true, false, true, true]);
+    }
+}
