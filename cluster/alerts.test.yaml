@@ -216,3 +216,33 @@ tests:
           - { value: 1, labels: 'ALERTS{alertname="StormglassCertificateExpiring", alertstate="firing", severity="warning", job="stormglass", instance="n2:8101", kind="ca"}' }
           - { value: 1, labels: 'ALERTS{alertname="StormglassCertificateAlmostExpired", alertstate="firing", severity="critical", job="stormglass", instance="n2:8101", kind="ca"}' }
           - { value: 1, labels: 'ALERTS{alertname="StormglassCertificateFilesInvalid", alertstate="firing", severity="warning", job="stormglass", instance="n3:8101"}' }
+
+  - name: n1 is busy and well for twenty minutes, and then everything on it is late
+    interval: 1m
+    input_series:
+      - { series: 'stormglass_sync_seconds_count{job="stormglass", instance="n1:8101"}', values: '0+100x40' }
+      - { series: 'stormglass_sync_seconds_sum{job="stormglass", instance="n1:8101"}', values: '0+1x20 40+20x19' }
+      - { series: 'stormglass_peer_round_trip_seconds{job="stormglass", instance="n1:8101", peer="n2"}', values: '0.15x20 0.9x19' }
+      - { series: 'stormglass_operations_ok_total{job="stormglass", instance="n1:8101"}', values: '0+6000x40' }
+      - { series: 'stormglass_requests_shed_total{job="stormglass", instance="n1:8101"}', values: '0+10x20 800+600x19' }
+      - { series: 'stormglass_feed_lag_seconds{job="stormglass", instance="n1:8101"}', values: '1x20 60+60x19' }
+      - { series: 'stormglass_transaction_age_seconds{job="stormglass", instance="n1:8101"}', values: '1x20 60+60x19' }
+      - { series: 'stormglass_transactions_committed_total{job="stormglass", instance="n1:8101"}', values: '0+600x40' }
+      - { series: 'stormglass_transactions_aborted_total{job="stormglass", instance="n1:8101"}', values: '0+30x20 1200+600x19' }
+      - { series: 'stormglass_dynamodb_request_seconds_count{job="stormglass", instance="n1:8101", operation="PutItem"}', values: '0+6000x40' }
+      - { series: 'stormglass_dynamodb_errors_total{job="stormglass", instance="n1:8101", operation="PutItem", error="ConditionalCheckFailed"}', values: '0+3000x40' }
+      - { series: 'stormglass_dynamodb_errors_total{job="stormglass", instance="n1:8101", operation="PutItem", error="ServiceUnavailable"}', values: '0x20 600+600x19' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 40m
+        exp_samples:
+          - { value: 1, labels: 'ALERTS{alertname="StormglassPeerSlow", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101", peer="n2"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassSyncsSlow", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassShedding", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassFeedBehind", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassTransactionStuck", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassTransactionsAborting", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassEndpointErrors", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }

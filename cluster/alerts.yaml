@@ -114,3 +114,43 @@ groups:
         expr: increase(stormglass_hints_beyond_room_total[10m]) > 0
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} drops hints because its quota is full" }
+      - alert: StormglassSyncsSlow
+        expr: rate(stormglass_sync_seconds_sum[5m]) / rate(stormglass_sync_seconds_count[5m]) > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "The disk of {{ $labels.instance }} takes over 100 ms for a sync" }
+      - alert: StormglassPeerSlow
+        expr: avg_over_time(stormglass_peer_round_trip_seconds[5m]) > 0.4
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.peer }} takes over 400 ms to answer {{ $labels.instance }}" }
+      - alert: StormglassShedding
+        expr: >-
+          rate(stormglass_requests_shed_total[5m]) > 0.01 * (rate(stormglass_operations_ok_total[5m]) + 1)
+          or rate(stormglass_client_overloaded_total[5m]) > 0.01 * (rate(stormglass_operations_ok_total[5m]) + 1)
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} refuses more than 1 % of its requests as overloaded" }
+      - alert: StormglassFeedBehind
+        expr: stormglass_feed_lag_seconds > 30
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "Changes on {{ $labels.instance }} do not reach their feed" }
+      - alert: StormglassTransactionStuck
+        expr: stormglass_transaction_age_seconds > 60
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} cannot finish a transaction, which may hold keys" }
+      - alert: StormglassTransactionsAborting
+        expr: rate(stormglass_transactions_aborted_total[5m]) > 0.25 * (rate(stormglass_transactions_committed_total[5m]) + 1)
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "Transactions through {{ $labels.instance }} keep aborting each other" }
+      - alert: StormglassEndpointErrors
+        expr: >-
+          sum without (operation, error)
+          (rate(stormglass_dynamodb_errors_total{error=~"InternalServerError|ServiceUnavailable|ProvisionedThroughputExceeded"}[5m]))
+          > 0.01 * (sum without (operation) (rate(stormglass_dynamodb_request_seconds_count[5m])) + 1)
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "More than 1 % of the DynamoDB requests to {{ $labels.instance }} fail" }

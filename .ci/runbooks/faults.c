@@ -1,6 +1,7 @@
 // Preloaded into a node. Files in the directory $FAULTS turn faults on:
 //   clock   the wall clock is ahead by the file's size in seconds
 //   hang    syncs wait until the file is removed
+//   slow    syncs take longer by the file's size in milliseconds
 //   fail    syncs fail
 #define _GNU_SOURCE
 #include <errno.h>
@@ -32,6 +33,8 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
 
 static int sync_with(long call, int descriptor) {
     while (fault("hang") >= 0) usleep(20000);
+    long delay = fault("slow");
+    if (delay > 0) usleep(delay * 1000);
     if (fault("fail") < 0) return syscall(call, descriptor);
     errno = EIO;
     return -1;
