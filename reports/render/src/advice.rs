@@ -5,7 +5,8 @@
 //!           ╰─▶ page    one HTML file
 //! ```
 //!
-//! The caller words everything. All of it is treated as text, because names come from the user's files.
+//! The caller words everything. All of it is treated as text, because names come from the user's files. A page shows
+//! what stands between backticks as code.
 
 use maud::{Markup, html};
 
@@ -114,12 +115,25 @@ impl Advice {
         let body = html! {
             h1 { (plain(&self.title)) }
             p { span class=(self.finding.class()) { (self.finding.word()) } }
-            p style="font-size:18px" { (plain(&self.recommendation)) }
-            @for (place, code) in &self.steps { p { (plain(place)) } pre { (code) } }
+            p style="font-size:18px" { (prose(&self.recommendation)) }
+            @for (place, code) in &self.steps { p { (prose(place)) } pre { (code) } }
             @for part in sections { (part) }
             (section("Reproduce", true, &html! { pre { (plain(&self.command)) } }))
         };
         Ok(page(&self.title, &body, None))
+    }
+}
+
+/// A backtick without a partner stays text.
+fn prose(text: &str) -> Markup {
+    let text = plain(text);
+    let parts: Vec<&str> = text.split('`').collect();
+    html! {
+        @for (place, part) in parts.iter().enumerate() {
+            @if place.is_multiple_of(2) { (part) }
+            @else if place + 1 < parts.len() { code style="font-size:.9em" { (part) } }
+            @else { "`" (part) }
+        }
     }
 }
 
@@ -134,13 +148,13 @@ impl Section {
     fn markup(&self) -> Result<Markup, ReportError> {
         let plots = self.plots.iter().map(Plot::markup).collect::<Result<Vec<_>, _>>()?;
         let body = html! {
-            @for text in &self.paragraphs { p { (plain(text)) } }
+            @for text in &self.paragraphs { p { (prose(text)) } }
             @if !self.facts.is_empty() {
                 dl.facts { @for (name, text) in &self.facts { dt { (name) } dd { (plain(text)) } } }
             }
             @for plot in plots { (plot) }
             (table(&self.table()))
-            @if !self.notes.is_empty() { ul.sentences { @for text in &self.notes { li { (plain(text)) } } } }
+            @if !self.notes.is_empty() { ul.sentences { @for text in &self.notes { li { (prose(text)) } } } }
         };
         Ok(section(self.heading, true, &body))
     }
@@ -158,6 +172,12 @@ impl Plot {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn pairs_of_backticks_become_code() {
+        let markup = prose("See `a <b>`, and ` alone.").into_string();
+        assert_eq!(markup, r#"See <code style="font-size:.9em">a &lt;b&gt;</code>, and ` alone."#);
+    }
 
     #[test]
     fn the_recommendation_comes_first_and_names_stay_text() {

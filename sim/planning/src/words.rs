@@ -20,6 +20,25 @@ pub(crate) fn percent(share: f64) -> String {
     }
 }
 
+/// A size as a file would give it: `16 GiB` or `8.00 GB`.
+pub(crate) fn size(bytes: u64) -> String {
+    let units = [(1 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB")];
+    match units.into_iter().find(|(unit, _)| bytes >= *unit && bytes.is_multiple_of(*unit)) {
+        Some((unit, name)) => format!("{} {name}", bytes / unit),
+        None => reports::advice::bytes(bytes as f64),
+    }
+}
+
+/// A time that may be long: `7 days`, `90 minutes` or `500 ms`.
+pub(crate) fn period(micros: u64) -> String {
+    let units = [(86_400_000_000, "day"), (3_600_000_000, "hour"), (60_000_000, "minute")];
+    let fits = |unit: u64| micros >= 10 * unit || (micros >= unit && micros.is_multiple_of(unit));
+    match units.into_iter().find(|(unit, _)| fits(*unit)) {
+        Some((unit, name)) => plural((micros as f64 / unit as f64).round() as usize, name),
+        None => reports::advice::duration(micros),
+    }
+}
+
 /// `1 node`, `2 nodes`.
 pub(crate) fn plural(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
@@ -28,6 +47,12 @@ pub(crate) fn plural(count: usize, noun: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn sizes_and_periods_keep_the_units_of_a_file() {
+        assert_eq!([16 << 30, 1_536 << 20, 8_000_000_000].map(size), ["16 GiB", "1536 MiB", "8.00 GB"]);
+        assert_eq!([500_000, 5_400_000_000, 604_800_000_000].map(period), ["500 ms", "90 minutes", "7 days"]);
+    }
 
     #[test]
     fn estimates_are_rounded_but_never_to_all_or_nothing() {

@@ -4,7 +4,7 @@
 use reports::advice::{Advice, Finding, Plot, Section, bytes};
 use stormglass_runner::scenario::WorkloadKind;
 
-use super::{Choice, Report, strategy_text};
+use super::{Choice, Report, size_text, strategy_text};
 use crate::file::WorkloadFile;
 use crate::words::{percent, rounded};
 
@@ -16,7 +16,7 @@ impl Report {
             if file.has_memory_settings {
                 let cluster = &file.scenario.cluster;
                 let sizes = [cluster.memtable_bytes, cluster.memory_bytes.max(cluster.memtable_bytes)];
-                let [memtable, memory] = sizes.map(stormglass_harness::yaml::units::bytes_text);
+                let [memtable, memory] = sizes.map(size_text);
                 settings += &format!("\nmemtable_bytes: {memtable}\nmemory_bytes: {memory}");
             }
             ("Set this in each node's configuration, and restart the nodes one at a time:".to_string(), settings)

@@ -173,10 +173,20 @@ fn strategy_text(strategy: &Strategy) -> String {
     let mut text = kind.replace('_', "-");
     for (name, value) in fields.as_object().into_iter().flatten() {
         if *value != defaults[name] || name == "fanout" || name == "runs" {
-            text += &format!(",{name}={value}");
+            let size = value.as_u64().filter(|_| name.ends_with("_bytes")).map(size_text);
+            text += &format!(",{name}={}", size.unwrap_or_else(|| value.to_string()));
         }
     }
     text
+}
+
+/// An exact size, as a node reads it.
+fn size_text(bytes: u64) -> String {
+    if bytes.is_multiple_of(1_000_000) {
+        format!("{}MB", bytes / 1_000_000)
+    } else {
+        stormglass_harness::yaml::units::bytes_text(bytes)
+    }
 }
 
 impl<'f> Model<'f> {

@@ -79,3 +79,9 @@ fn a_node_reads_every_strategy_as_it_was_modelled() {
         assert_eq!(cluster::config::parse_compaction(&strategy_text(&strategy)), Ok(strategy));
     }
 }
+
+#[test]
+fn the_sizes_of_a_strategy_have_units() {
+    let text = strategy_text(&cluster::config::parse_compaction("leveled,base_bytes=4MiB,table_bytes=2MB").unwrap());
+    assert!(text.contains("base_bytes=4MiB") && text.contains("table_bytes=2MB"), "{text}");
+}

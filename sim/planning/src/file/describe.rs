@@ -6,7 +6,7 @@ use stormglass_harness::load::MachinePlan;
 use stormglass_runner::scenario::Latency;
 
 use super::{COST_NAMES, WorkloadFile};
-use crate::words::{percent, plural};
+use crate::words::{percent, period, plural, size};
 
 impl WorkloadFile {
     pub(crate) fn section(&self) -> Section {
@@ -46,7 +46,7 @@ impl WorkloadFile {
             percent(self.compressible)
         );
         if let Some(micros) = self.expires_micros {
-            text += &format!(", which expire after {} s", reports::count(micros / 1_000_000));
+            text += &format!(", which expire after {}", period(micros));
         }
         text
     }
@@ -95,7 +95,7 @@ impl WorkloadFile {
             parts.push(format!("service and {loss} survive the loss of {}", self.tolerated()));
         }
         parts.push(format!("disks at most {} busy", percent(targets.disk_utilisation)));
-        parts.extend(targets.disk_bytes.map(|most| format!("at most {} of tables on a node", bytes(most as f64))));
+        parts.extend(targets.disk_bytes.map(|most| format!("at most {} of tables on a node", size(most))));
         parts.join("; ")
     }
 }
@@ -117,7 +117,7 @@ fn machine(plan: &MachinePlan, [log_nanos, table_nanos]: [u64; 2]) -> String {
         (resources.link_bytes_per_second, format!("link {}/s", bytes(resources.link_bytes_per_second as f64))),
         (resources.disk_bytes_per_second, format!("disk {}/s", bytes(resources.disk_bytes_per_second as f64))),
         (resources.iops, format!("{} IOPS", reports::count(resources.iops))),
-        (resources.memory_bytes, format!("memory {}", bytes(resources.memory_bytes as f64))),
+        (resources.memory_bytes, format!("memory {}", size(resources.memory_bytes))),
         (resources.cores, format!("{cores} ({})", costs.join(", "))),
     ];
     let limits: Vec<String> = limits.into_iter().filter(|(limit, _)| *limit > 0).map(|(_, text)| text).collect();
