@@ -21,8 +21,9 @@ pub(super) fn read(text: &str) -> Result<Profile, String> {
     let keys = properties.count("recordcount")?.filter(|keys| *keys > 0);
     let keys = keys.ok_or("`recordcount` is missing or 0: set it to the number of keys")?;
     let rate = properties.count("target")?.filter(|rate| *rate > 0);
-    let mut profile = Profile { keys, rate, ..Profile::default() };
+    let mut profile = Profile { keys, ..Profile::default() };
     let mix = mix(&mut properties, &mut profile.notes)?;
+    profile.rate = rate.map(|rate| (rate as f64 * mix.iter().sum::<f64>()).round() as u64);
     profile.zipf_exponent = zipf_exponent(&mut properties, &mut profile.notes)?;
     let value_bytes = record_bytes(&mut properties)?;
     if !properties.0.is_empty() {
@@ -32,6 +33,7 @@ pub(super) fn read(text: &str) -> Result<Profile, String> {
     profile.with_mix(mix).with_value_bytes(value_bytes)
 }
 
+/// The reads, writes and deletes in one of YCSB's operations.
 fn mix(properties: &mut Properties, notes: &mut Vec<String>) -> Result<[f64; 3], String> {
     let read = properties.proportion("readproportion", 0.95)?;
     let update = properties.proportion("updateproportion", 0.05)?;
@@ -42,7 +44,7 @@ fn mix(properties: &mut Properties, notes: &mut Vec<String>) -> Result<[f64; 3],
         (update, "An update writes the whole record."),
         (insert, "An insert counts as a write of an existing key, so the data does not grow."),
         (scan, "A scan counts as a read of one key, which understates its cost."),
-        (modify, "A read-modify-write counts as a read and a write."),
+        (modify, "A read-modify-write counts as a read and a write, in the rate too."),
     ] {
         if share > 0.0 {
             notes.push(note.to_string());
@@ -52,7 +54,7 @@ fn mix(properties: &mut Properties, notes: &mut Vec<String>) -> Result<[f64; 3],
     if weights == [0.0; 3] {
         Err("every proportion is 0: the workload has no operations".to_string())
     } else {
-        Ok(weights)
+        Ok(weights.map(|weight| weight / (read + update + insert + scan + modify)))
     }
 }
 
@@ -137,7 +139,8 @@ mod tests {
         let text = "# half and half\r\nrecordcount = 10k\r\nreadproportion: 0.5\r\nupdateproportion 0\r\n\
                     readmodifywriteproportion=0.5\r\nrequestdistribution=zip\\\r\n  fian\r\ntarget=1\r\ntarget=300\r\nthreadcount=8\r\n";
         let profile = read(text).unwrap();
-        assert_eq!((profile.keys, profile.rate, profile.value_bytes), (10_000, Some(300), Some(1_000)));
+        // Half of the 300 operations are two requests.
+        assert_eq!((profile.keys, profile.rate, profile.value_bytes), (10_000, Some(450), Some(1_000)));
         assert_eq!((profile.mix, profile.zipf_exponent), ([667, 333, 0], 0.99));
         assert!(profile.notes.iter().any(|note| note.ends_with("not used: threadcount.")), "{profile:?}");
     }
