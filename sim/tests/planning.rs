@@ -119,7 +119,8 @@ fn real_nodes_take_every_kind_of_recommendation_and_describe_their_workload() {
         "cluster: { nodes: 1 }\nmachines: { link: 50kB/s }\nworkload: { keys: 20, value_bytes: 1kB, rate: RATE }";
     let enough = report("capacity", folder, &single.replace("RATE", "20"), &["--healthy"], 0);
     assert_eq!(enough["curves"].as_array().unwrap().len(), 1);
-    assert!(nodes.run(&steps(&enough)[0].replace("30s", "500ms"))["ok"].as_u64().unwrap() > 0);
+    exits(&mut nodes.shell(steps(&enough)[0]), 0);
+    assert!(nodes.run(&steps(&enough)[1].replace("30s", "500ms"))["ok"].as_u64().unwrap() > 0);
     let rate = (3.5 * enough["sustainable"].as_f64().unwrap()).round().to_string();
     let grow = report("capacity", folder, &single.replace("RATE", &rate), &["--healthy"], 1);
     // The real cluster has n2 and n3 already.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use reports::advice::{Advice, Finding, Plot, Section, duration};
 use stormglass_harness::runtime::Meters;
+use stormglass_runner::scenario::WorkloadKind;
 
 use super::outage::{PAUSE_MICROS, RECOVERY_MICROS, retries};
 use super::{Condition, Curve, Point, Report, accuracy};
@@ -49,6 +50,18 @@ impl Report {
         (self.sustainable > 0.0).then(|| (file.nodes() as f64 * self.rate / self.sustainable).ceil() as usize)
     }
 
+    /// What has to change before the load matters.
+    fn wrong_setting(&self) -> Option<String> {
+        if !self.replication_misses.is_empty() {
+            return Some(format!(
+                "Change the replication or the levels first, with `storm report cap`: the file's miss the targets for {} at any load.",
+                self.replication_misses.join(" and ")
+            ));
+        }
+        let space = "Make room first, with `storm report amplification`: a node's tables exceed the target for space.";
+        self.lacks_space.then(|| space.to_string())
+    }
+
     fn recommendation(&self, file: &WorkloadFile) -> String {
         if self.finding() == Finding::Undecided {
             return "The time ran out before every load was measured; raise --time.".to_string();
@@ -62,6 +75,11 @@ impl Report {
         let rate = rounded(self.rate);
         let sustainable = rounded(self.sustainable);
         let nodes = plural(file.nodes(), "node");
+        if let Some(wrong) = self.wrong_setting() {
+            return format!(
+                "{wrong} The other targets allow {sustainable} operations a second, and the workload has {rate}. {saturates}"
+            );
+        }
         let cause = match self.limited_by {
             None => "once compaction and reads load the disks",
             Some(Condition::Healthy) => "even when healthy",
@@ -101,18 +119,8 @@ impl Report {
 
     fn steps(&self, file: &WorkloadFile) -> Vec<(String, String)> {
         match (self.finding(), self.nodes_needed(file)) {
-            (Finding::Meets, _) => {
-                let command = format!(
-                    "stormglass bench --pool --clients 256 --time 30s --rate {} \\\n--reads {:.0} --keys {} --value-bytes {:.0} --consistency {}",
-                    self.rate,
-                    100.0 * file.shares()[0],
-                    file.keys,
-                    file.value_bytes(),
-                    file.scenario.workload.consistency.write
-                );
-                vec![("Confirm it on a test cluster; this writes to the default keyspace:".to_string(), command)]
-            }
-            (Finding::Misses, Some(needed)) => {
+            (Finding::Meets, _) => confirmation(file),
+            (Finding::Misses, Some(needed)) if self.wrong_setting().is_none() => {
                 let added = (file.nodes() + 1..=needed).take(ADDED_NODES_MAX);
                 // New nodes fill the zones in turn.
                 let zones: BTreeSet<&String> = file.scenario.zones.values().collect();
@@ -284,6 +292,9 @@ impl Report {
         if crate::replication::victims(file).len() > 1 {
             notes.push(format!("Only one node fails here. The loss of {} may leave less.", file.tolerated()));
         }
+        if file.targets.stale_micros > 0 {
+            notes.push("Staleness is not judged here: see `storm report cap`.".to_string());
+        }
         let rebuild =
             self.curves.iter().filter(|curve| curve.condition == Condition::Rebuild).flat_map(|curve| &curve.points);
         if let Some(share) = rebuild.map(|point| point.rebuilding_share).reduce(f64::min).filter(|share| *share < 0.8) {
@@ -297,4 +308,31 @@ impl Report {
         }
         Section { heading: "Uncertainty", notes, ..Section::default() }
     }
+}
+
+/// The commands that offer the workload to a real cluster, as nearly as `stormglass bench` can.
+fn confirmation(file: &WorkloadFile) -> Vec<(String, String)> {
+    let workload = &file.scenario.workload;
+    let levels = workload.consistency;
+    let [reads, ..] = file.shares();
+    let (keys, level, caveat) = if workload.target == WorkloadKind::Carts {
+        ("--keys 0".to_string(), levels.write, "With siblings, this only writes new keys")
+    } else {
+        let keys = format!("--reads {:.0} --keys {}", 100.0 * reads, file.keys);
+        let level = if reads > 0.5 { levels.read } else { levels.write };
+        (keys, level, "This uses one level, and reads find only the keys that it has written")
+    };
+    let create = format!(
+        "stormglass keyspace create trial --replication {}{}",
+        file.scenario.cluster.replication, file.kind_options
+    );
+    let bench = format!(
+        "stormglass bench --keyspace trial --pool --clients 256 --time 30s \\\n--rate {} {keys} \\\n--value-bytes {:.0} --consistency {level}",
+        file.rate,
+        file.value_bytes()
+    );
+    vec![
+        ("To confirm it, create a keyspace on a test cluster:".to_string(), create),
+        (format!("Then offer the load. {caveat}:"), bench),
+    ]
 }

@@ -22,6 +22,7 @@ use self::saturation::Saturation;
 use self::trial::{Outcome, Trial};
 use crate::compaction::{DiskLoad, disk_load};
 use crate::file::WorkloadFile;
+use crate::replication::certain_misses;
 use crate::work::Work;
 
 /// The offered loads, as shares of a condition's capacity.
@@ -81,6 +82,10 @@ pub struct Report {
     pub sustainable: f64,
     /// The condition that sets it; `None` if the disk does.
     pub limited_by: Option<Condition>,
+    /// The targets that the file's replication and levels miss at any load.
+    pub replication_misses: Vec<&'static str>,
+    /// Whether the tables of the file's compaction exceed the target.
+    pub lacks_space: bool,
     /// How many times slower the simulated machines were.
     pub scale: u64,
     /// The runs that the time limit left out.
@@ -110,8 +115,9 @@ pub fn report(file: &WorkloadFile, seed: u64, has_faults: bool, work: &Work<'_>)
                 .to_string(),
         );
     }
-    let mut report = Report { rate: file.rate, ..Report::default() };
+    let mut report = Report { rate: file.rate, replication_misses: certain_misses(file)?, ..Report::default() };
     let Some(disk_load) = disk_load(file, work)? else { return Ok(Report { unmeasured: 1, ..report }) };
+    report.lacks_space = disk_load.lacks_space;
     report.disk = DiskLimit::of(file, &disk_load);
     let Some((file, healthy)) = healthy_capacity(file, &disk_load, seed, work)? else {
         return Ok(Report { unmeasured: 1, ..report });
@@ -296,7 +302,7 @@ impl Report {
     pub fn finding(&self) -> Finding {
         if self.unmeasured > 0 {
             Finding::Undecided
-        } else if self.rate <= self.sustainable {
+        } else if self.rate <= self.sustainable && self.replication_misses.is_empty() && !self.lacks_space {
             Finding::Meets
         } else {
             Finding::Misses

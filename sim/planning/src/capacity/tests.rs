@@ -94,3 +94,17 @@ fn the_lowest_limit_decides_and_a_missed_load_ends_the_range() {
     assert_eq!((report.capacity, report.bottleneck), (100.0, Some("disk")));
     assert_eq!((report.sustainable, report.limited_by, report.finding()), (70.0, None, Finding::Misses));
 }
+
+#[test]
+fn a_light_load_does_not_excuse_a_setting_that_misses_the_targets() {
+    for (targets, remedy) in [("tolerates: { nodes: 2 }", "service and loss"), ("disk_space: 1kB", "for space")] {
+        let text = format!(
+            "machines: {{ link: 50kB/s }}\nworkload: {{ keys: 20, value_bytes: 1kB, rate: 5 }}\ntargets: {{ {targets} }}"
+        );
+        let file = WorkloadFile::parse("w.yaml", &text).unwrap();
+        let report = report(&file, 1, false, &Work::QUIET).unwrap();
+        let advice = report.advice(&file, String::new());
+        assert!(report.sustainable > file.rate && advice.finding == Finding::Misses, "{report:?}");
+        assert!(advice.recommendation.contains(remedy) && advice.steps.is_empty(), "{}", advice.recommendation);
+    }
+}

@@ -89,6 +89,8 @@ pub struct NodeLoad {
 pub(crate) struct DiskLoad {
     /// To logs and to tables, for one operation, on all nodes together.
     pub(crate) written_bytes: [f64; 2],
+    /// Whether a node's tables exceed the target.
+    pub(crate) lacks_space: bool,
     /// At the file's rate; `None` for a disk without limits.
     pub(crate) utilisation: Option<f64>,
     /// The same if compactions have as large a backlog as the engine allows. They then merge more at a time.
@@ -124,7 +126,8 @@ pub fn report(file: &WorkloadFile, work: &Work<'_>) -> Result<Report, String> {
 
 /// `None` if the time ran out.
 pub(crate) fn disk_load(file: &WorkloadFile, work: &Work<'_>) -> Result<Option<DiskLoad>, String> {
-    let has_limit = file.lowest_limit(|machine| machine.disk_bytes_per_second | machine.iops).is_some();
+    let has_limit =
+        file.lowest_limit(|machine| machine.disk_bytes_per_second | machine.iops).or(file.targets.disk_bytes).is_some();
     if !has_limit && file.disk_kilobyte_nanos.iter().all(|nanos| *nanos == [0; 2]) {
         return Ok(Some(DiskLoad::default()));
     }
@@ -138,6 +141,7 @@ pub(crate) fn disk_load(file: &WorkloadFile, work: &Work<'_>) -> Result<Option<D
     let backlog = limit.map(|limit| model.cost(&file.strategy, &model.with_backlog(&tree, limit)));
     Ok(Some(DiskLoad {
         written_bytes: [log_bytes(file), tree.written_bytes].map(|bytes| bytes * copies),
+        lacks_space: file.targets.disk_bytes.is_some_and(|most| tree.peak_bytes > most),
         utilisation,
         backlog_utilisation: backlog.and_then(|choice| choice.utilisation),
     }))

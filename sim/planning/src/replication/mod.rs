@@ -76,11 +76,8 @@ struct Candidate {
 
 /// Runs every setting once, and those that may meet the targets `runs` times. All settings get the same seeds.
 pub fn report(file: &WorkloadFile, seed: u64, runs: u64, work: &Work<'_>) -> Result<Report, String> {
-    let mut candidates = Vec::new();
-    for quorums in quorums::candidates(file) {
-        let guarantees = quorums.guarantees(file)?;
-        candidates.push(Candidate { quorums, guarantees, samples: Samples::default(), trials: Vec::new() });
-    }
+    let candidates = quorums::candidates(file).into_iter().map(|quorums| Candidate::new(file, quorums));
+    let mut candidates = candidates.collect::<Result<Vec<_>, _>>()?;
     let mut unmeasured = 0;
     for round in 0..runs {
         let seed = seed.wrapping_add(round);
@@ -107,7 +104,16 @@ pub fn report(file: &WorkloadFile, seed: u64, runs: u64, work: &Work<'_>) -> Res
     Ok(Report { finding, recommended, choices, unmeasured })
 }
 
+/// The targets that the placement alone shows the file's own setting to miss.
+pub(crate) fn certain_misses(file: &WorkloadFile) -> Result<Vec<&'static str>, String> {
+    Ok(Candidate::new(file, Quorums::of(file))?.choice(file).misses)
+}
+
 impl Candidate {
+    fn new(file: &WorkloadFile, quorums: Quorums) -> Result<Self, String> {
+        Ok(Self { quorums, guarantees: quorums.guarantees(file)?, samples: Samples::default(), trials: Vec::new() })
+    }
+
     fn run(&self, file: &WorkloadFile, seed: u64) -> Result<(Samples, Vec<Trial>), String> {
         let samples = runs::run(file, self.quorums, seed)?;
         let trials = match Latency::of(&samples.write_micros).filter(|_| !self.guarantees.is_fresh) {

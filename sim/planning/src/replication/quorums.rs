@@ -43,8 +43,7 @@ impl fmt::Display for Quorums {
 
 /// The file's own setting first.
 pub(super) fn candidates(file: &WorkloadFile) -> Vec<Quorums> {
-    let PerKind { read, write, .. } = file.scenario.workload.consistency;
-    let own = Quorums { replication: file.scenario.cluster.replication.into(), read, write };
+    let own = Quorums::of(file);
     let centres = file.data_centres();
     let mut factors = BTreeSet::from([3.min(file.nodes()), 5, 3 * centres]);
     factors.extend(file.targets.tolerates.iter().map(|(_, count)| 2 * count + 1));
@@ -73,6 +72,11 @@ pub(super) fn candidates(file: &WorkloadFile) -> Vec<Quorums> {
 }
 
 impl Quorums {
+    pub(super) fn of(file: &WorkloadFile) -> Self {
+        let PerKind { read, write, .. } = file.scenario.workload.consistency;
+        Self { replication: file.scenario.cluster.replication.into(), read, write }
+    }
+
     /// Equal for settings that differ only in name.
     fn counts(self) -> (usize, [Option<usize>; 2]) {
         let count = |level: Level| level.required(self.replication).ok().filter(|_| level != Level::LocalQuorum);
