@@ -130,6 +130,7 @@ impl Report {
         let mut notes = [
             "Writes and space come from the engine's own compaction picker, once the data has stopped growing. \
              `storm amplify --against engine` measures that model's error. A running compaction needs more space for its output.",
+            "Tiered compaction keeps old versions in each level that it reaches, so its space is the peak within a year of writes.",
             "Disk reads are an estimate that has not been compared with the engine. It assumes that the hottest keys stay cached.",
             "IOPS count sequential I/O in requests of 256 KiB. They leave out the log's syncs, which group commit makes as rare \
              as the disk requires.",

@@ -141,7 +141,7 @@ pub(crate) fn disk_load(file: &WorkloadFile, work: &Work<'_>) -> Result<Option<D
     let backlog = limit.map(|limit| model.cost(&file.strategy, &model.with_backlog(&tree, limit)));
     Ok(Some(DiskLoad {
         written_bytes: [log_bytes(file), tree.written_bytes].map(|bytes| bytes * copies),
-        lacks_space: file.targets.disk_bytes.is_some_and(|most| tree.peak_bytes > most),
+        lacks_space: file.targets.disk_bytes.is_some_and(|most| tree.year_peak_bytes > most),
         utilisation,
         backlog_utilisation: backlog.and_then(|choice| choice.utilisation),
     }))
@@ -243,7 +243,12 @@ impl<'f> Model<'f> {
 
     fn tree(&self, strategy: &Strategy, work: &Work<'_>) -> Option<Sustained> {
         let options = Options { strategy: strategy.clone(), ..self.options.clone() };
-        sustained(&self.workload, &options, &self.measures, &|| work.has_time())
+        let mut tree = sustained(&self.workload, &options, &self.measures, &|| work.has_time())?;
+        // The model needs writes, but without any no old versions pile up.
+        if self.node.writes_per_second == 0.0 {
+            tree.year_peak_bytes = tree.live_bytes;
+        }
+        Some(tree)
     }
 
     /// The file's own tree on a disk that keeps up with `writes_per_second`, and is offered more.
@@ -274,7 +279,7 @@ impl<'f> Model<'f> {
         let written_bytes = log_bytes(self.file) + tree.written_bytes;
         // Compactions read through the operating system's cache, which only a machine's memory shows.
         let has_memory = self.file.lowest_limit(|machine| machine.memory_bytes).is_some();
-        let read_bytes = if has_memory && tree.peak_bytes <= node.cache_bytes { 0.0 } else { tree.read_bytes };
+        let read_bytes = if has_memory && tree.year_peak_bytes <= node.cache_bytes { 0.0 } else { tree.read_bytes };
         let sequential_bytes = node.writes_per_second * (written_bytes + read_bytes);
         let disk_reads_per_read = self.disk_reads_per_read(tree);
         let disk_reads = node.reads_per_second * disk_reads_per_read;
@@ -286,13 +291,13 @@ impl<'f> Model<'f> {
         let misses = [
             (throughput_share.is_some_and(|share| share > targets.disk_utilisation), "throughput"),
             (iops_share.is_some_and(|share| share > targets.disk_utilisation), "IOPS"),
-            (targets.disk_bytes.is_some_and(|most| tree.peak_bytes > most), "space"),
+            (targets.disk_bytes.is_some_and(|most| tree.year_peak_bytes > most), "space"),
         ];
         Choice {
             compaction: strategy_text(strategy),
             write_amplification: written_bytes / user_bytes(self.file),
-            space_amplification: tree.peak_bytes as f64 / tree.live_bytes.max(1) as f64,
-            peak_bytes: tree.peak_bytes,
+            space_amplification: tree.year_peak_bytes as f64 / tree.live_bytes.max(1) as f64,
+            peak_bytes: tree.year_peak_bytes,
             sorted_runs: tree.runs,
             disk_reads_per_read,
             bytes_per_second,

@@ -85,3 +85,15 @@ fn the_sizes_of_a_strategy_have_units() {
     let text = strategy_text(&cluster::config::parse_compaction("leveled,base_bytes=4MiB,table_bytes=2MB").unwrap());
     assert!(text.contains("base_bytes=4MiB") && text.contains("table_bytes=2MB"), "{text}");
 }
+
+#[test]
+fn the_space_of_a_tiered_tree_is_that_of_a_much_longer_simulation() {
+    let file = file("", "", "");
+    let tiered = cluster::config::parse_compaction("tiered,levels=6").unwrap();
+    let mut model = Model::new(&file).unwrap();
+    let reported = model.choice(&tiered, &Work::QUIET).unwrap().peak_bytes as f64;
+    let early = model.tree(&tiered, &Work::QUIET).unwrap().peak_bytes as f64;
+    model.workload.overwrites *= 30;
+    let late = model.tree(&tiered, &Work::QUIET).unwrap().peak_bytes as f64;
+    assert!(late > 2.0 * early && (reported / late - 1.0).abs() < 0.03, "{early}, {late}, {reported}");
+}

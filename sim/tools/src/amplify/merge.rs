@@ -42,6 +42,15 @@ pub(super) struct Keys {
     pub(super) sizes: Sizes,
 }
 
+impl Keys {
+    /// The bytes of tables with these contents, for each key of their range.
+    pub(super) fn bytes_a_key(&self, contents: &Contents) -> f64 {
+        let Keys { popularity, habits, sizes } = self;
+        let (entries, tombstones) = (contents.entries(popularity, *habits), contents.tombstones(popularity, *habits));
+        (entries - tombstones) * sizes.value_bytes + tombstones * sizes.tombstone_bytes
+    }
+}
+
 /// A table without its data.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Table {
@@ -141,7 +150,7 @@ fn together(inputs: &[&Table]) -> Option<TableFacts> {
 impl Packer<'_> {
     /// Adds the next piece, cut wherever a table is full.
     fn add(&mut self, mut piece: Piece) {
-        let bytes_a_key = self.bytes_a_key(&piece.contents);
+        let bytes_a_key = self.keys.bytes_a_key(&piece.contents);
         if bytes_a_key <= 0.0 {
             return;
         }
@@ -164,12 +173,6 @@ impl Packer<'_> {
                 self.close();
             }
         }
-    }
-
-    fn bytes_a_key(&self, contents: &Contents) -> f64 {
-        let Keys { popularity, habits, sizes } = self.keys;
-        let (entries, tombstones) = (contents.entries(popularity, *habits), contents.tombstones(popularity, *habits));
-        (entries - tombstones) * sizes.value_bytes + tombstones * sizes.tombstone_bytes
     }
 
     /// Closes the open table, if there is one.

@@ -6,9 +6,11 @@
 
 use std::path::Path;
 
+use engine::compaction::{Strategy, Tiered};
 use engine::world::Rng;
 use engine::{Batch, Compression, Db, Error, Options};
 
+use super::contents::Contents;
 use super::facts::{live_bytes, reads_of_levels};
 use super::real::{self, Measures};
 use super::simulate::{Held, Loading, held};
@@ -22,6 +24,8 @@ const MEASURED_VALUE_BYTES_MAX: usize = 4_096;
 /// The data from which the compression ratio is measured.
 const COMPRESSED_BYTES: usize = 2 << 20;
 
+const YEAR_MICROS: u64 = 365 * 86_400 * 1_000_000;
+
 /// The costs of a steady state.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 #[non_exhaustive]
@@ -34,6 +38,8 @@ pub struct Sustained {
     pub live_bytes: u64,
     /// The largest size of all tables between compactions.
     pub peak_bytes: u64,
+    /// The same within a year of writes. A tiered tree keeps gaining runs for longer than can be simulated.
+    pub year_peak_bytes: u64,
     /// The mean number of entries in all tables.
     pub entries: f64,
     /// The mean number of sorted runs.
@@ -108,6 +114,11 @@ pub fn sustained(
             tree.traffic.clear();
         }
     }
+    sum.year_peak_bytes = sum.peak_bytes;
+    if let Strategy::Tiered(tiered) = &options.strategy {
+        let newer_bytes = newer_runs_bytes(&tree, workload, tiered, measured_writes as f64 / samples);
+        sum.year_peak_bytes = sum.peak_bytes.max(sum.live_bytes.saturating_add(newer_bytes));
+    }
     let traffic = || tree.traffic.values();
     (measured_writes > 0).then(|| Sustained {
         written_bytes: traffic().map(|way| way.bytes_written as f64).sum::<f64>() / measured_writes as f64,
@@ -117,6 +128,24 @@ pub fn sustained(
         hit_blocks: sum.hit_blocks / samples,
         ..sum
     })
+}
+
+/// All runs but the oldest, when a tiered tree is fullest. Each level then lacks one run for a merge, and a run of level `n` has the
+/// writes of `runs^n` memtables.
+fn newer_runs_bytes(tree: &Tree, workload: &Workload, tiered: &Tiered, memtable_writes: f64) -> u64 {
+    let kept_micros = workload.lives_micros.unwrap_or(YEAR_MICROS).min(YEAR_MICROS);
+    let mut writes_left = workload.rate as f64 * kept_micros as f64 / 1e6;
+    let mut bytes = 0.0;
+    for run in 0..tiered.levels * (tiered.runs - 1) - 1 {
+        let level = run / (tiered.runs - 1);
+        let writes = memtable_writes * libm::pow(tiered.runs as f64, level as f64);
+        if writes > writes_left {
+            break;
+        }
+        writes_left -= writes;
+        bytes += workload.keys as f64 * tree.keys.bytes_a_key(&Contents::written(writes));
+    }
+    bytes as u64
 }
 
 fn add_sample(sum: &mut Sustained, tree: &Tree) {
