@@ -26,7 +26,8 @@ from typing import Any
 
 ERROR_MAX = 0.25
 # A real resource that is less busy than this was not the limit, so the machine was too slow or too busy.
-SATURATED_MIN = 0.8
+# Compactions leave a saturated disk no pauses.
+SATURATED_MIN = {"link": 0.8, "disk": 0.95, "CPU": 0.8}
 # Such a measurement is repeated, up to this many in all.
 ATTEMPTS = 3
 NODES = (1, 2, 3)
@@ -34,6 +35,9 @@ CGROUPS = Path("/sys/fs/cgroup")
 RECORD = Path(__file__).resolve().parents[1] / "sim/planning/accuracy.md"
 IS_UNIFIED = (CGROUPS / "cgroup.controllers").exists()
 CPU_PERIOD_MICROS = 20_000
+# Other work on the machine must not slow the nodes or their clients. The weight is a multiple of the default one.
+CPU_WEIGHT = 50
+NICENESS = -15
 # What each node has during the calibration.
 CALIBRATION_CORES = 0.15
 # Bytes per second, and cores, of the resources that a case does not make scarce.
@@ -61,13 +65,15 @@ class Case:
         return f"{limit}, {self.read_percent}% reads of {self.value_bytes / 1e3:g} kB{strategy}"
 
 
-LEVELED = {"memtable_bytes": "512KiB", "compaction": "leveled,base_bytes=2MiB,table_bytes=512KiB"}
-TIERED = {"memtable_bytes": "2MiB", "compaction": "tiered,table_bytes=2MiB"}
+# As on a node with the default sizes, the writes in flight are a small part of a memtable. If they exceed one, they
+# displace compactions, which then merge more at a time; the report gives only a bound for that.
+LEVELED = {"memtable_bytes": "2MiB", "compaction": "leveled,fanout=6,base_bytes=8MiB,table_bytes=2MiB"}
+TIERED = {"memtable_bytes": "4MiB", "compaction": "tiered,runs=3,table_bytes=4MiB"}
 CASES = (
     Case("link", 1e6, 0, 4_000, keys=1_000, clients=36),
     Case("link", 2e6, 80, 20_000, keys=500, clients=24),
-    Case("disk", 10e6, 0, 30_000, keys=400, clients=24, settings=LEVELED),
-    Case("disk", 20e6, 30, 100_000, keys=200, clients=24, settings=TIERED),
+    Case("disk", 16e6, 20, 12_000, keys=2_500, clients=32, settings=LEVELED),
+    Case("disk", 24e6, 50, 60_000, keys=600, clients=18, settings=TIERED),
     Case("CPU", 0.15, 20, 400, keys=1_000, clients=192),
     Case("CPU", 0.15, 90, 2_000, keys=1_000, clients=192),
 )
@@ -121,9 +127,11 @@ def limit_cpu(group: Path, cores: float) -> None:
     quota = round(cores * CPU_PERIOD_MICROS)
     if IS_UNIFIED:
         (group / "cpu.max").write_text(f"{quota} {CPU_PERIOD_MICROS}")
+        (group / "cpu.weight").write_text(str(100 * CPU_WEIGHT))
     else:
         (group / "cpu.cfs_period_us").write_text(str(CPU_PERIOD_MICROS))
         (group / "cpu.cfs_quota_us").write_text(str(quota))
+        (group / "cpu.shares").write_text(str(1024 * CPU_WEIGHT))
 
 
 class Machine:
@@ -218,7 +226,7 @@ def measure(programs: Path, case: Case, folder: Path, seconds: int) -> Measureme
         run(*bench, f"--operations={4 * case.keys}", "--clients=12", "--consistency=all")
         for machine in machines:
             machine.limit(case.limits())
-        # Compaction first falls behind, until it slows the writes down.
+        # Compaction needs time to reach its steady state.
         run(*load, f"--time={seconds if case.resource == 'disk' else 2}s")
         before = [machine.used() for machine in machines]
         result = json.loads(run(*load, f"--time={2 * seconds if case.resource == 'disk' else seconds}s"))
@@ -299,8 +307,9 @@ def compare(programs: Path, cases: list[Case], data: Path, seconds: int, is_reco
         for _ in range(ATTEMPTS):
             with tempfile.TemporaryDirectory(dir=data) as folder:
                 real = measure(programs, case, Path(folder), seconds)
-            if real.busy[case.resource] >= SATURATED_MIN:
+            if real.busy[case.resource] >= SATURATED_MIN[case.resource]:
                 break
+            print(f"{case}: only {real.busy[case.resource]:.0%} busy, at {real.goodput:.0f} a second", file=sys.stderr)
         with tempfile.TemporaryDirectory(dir=data) as folder:
             predicted, resource = predict(programs, case, Path(folder), calibration)
         error = predicted / real.goodput - 1
@@ -308,7 +317,7 @@ def compare(programs: Path, cases: list[Case], data: Path, seconds: int, is_reco
         table.append(f"| {case} | {predicted:.0f} | {real.goodput:.0f} | {error:+.0%} | {resource} | {busy} |")
         print(table[-1], flush=True)
         busiest = max(real.busy, key=lambda resource: real.busy[resource])
-        if busiest != case.resource or real.busy[busiest] < SATURATED_MIN:
+        if busiest != case.resource or real.busy[busiest] < SATURATED_MIN[busiest]:
             complaints.append(f"{case}: the real nodes did not reach that limit")
         if real.failed_share > 0.01:
             complaints.append(f"{case}: {real.failed_share:.0%} of the real requests failed, which changes the mix")
@@ -337,6 +346,7 @@ def main() -> int:
             run("unshare", "--net", "true")
             environment = {name: value for name, value in os.environ.items() if not name.startswith("STORMGLASS_")}
             os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv, "--in-namespace"], environment)
+        os.setpriority(os.PRIO_PROCESS, 0, NICENESS)
         cases = [case for case in CASES if arguments.only in (None, case.resource)]
         return compare(arguments.programs.resolve(), cases, arguments.data, arguments.seconds, arguments.record)
     except subprocess.CalledProcessError as error:

@@ -223,7 +223,7 @@ impl Report {
         ];
         if let Some(disk) = self.disk.filter(|_| self.bottleneck == Some("disk")) {
             paragraphs.push(format!(
-                "Here the disks only write the log. With compaction and reads, no curve rises above {} a second for long.",
+                "Here the disks only write the log. With compaction and reads, they are full at {} a second.",
                 rounded(disk.capacity)
             ));
         }
@@ -258,11 +258,12 @@ impl Report {
     fn uncertainty(&self, file: &WorkloadFile) -> Section {
         let mut notes = vec![accuracy::sentence()];
         if let Some(disk) =
-            self.disk.filter(|disk| self.bottleneck == Some("disk") && disk.with_backlog > 1.02 * disk.without_backlog)
+            self.disk.filter(|disk| self.bottleneck == Some("disk") && disk.with_backlog > 1.02 * disk.capacity)
         {
             notes.push(format!(
-                "The disks sustain {} a second if compaction keeps up. With a full backlog it merges more at a time, and they sustain {}.",
-                rounded(disk.without_backlog),
+                "The disks are full at {} a second. Enough concurrent writes make compaction fall behind and merge more at a time, \
+                 which may raise that to at most {}, with higher latency.",
+                rounded(disk.capacity),
                 rounded(disk.with_backlog)
             ));
         }

@@ -95,11 +95,10 @@ pub struct Report {
 /// The loads that the disks allow, with compaction and reads.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct DiskLimit {
-    /// Admission slows writes before the backlog of compactions is at its limit, so this has the mean cost of the next two.
+    /// The load that fills a disk on which compaction keeps up.
     pub capacity: f64,
-    pub without_backlog: f64,
+    /// An upper bound, for a log that always goes ahead of compactions. On a real disk it waits in the same queue.
     pub with_backlog: f64,
-    /// It has no backlog.
     pub within_targets: f64,
 }
 
@@ -195,8 +194,7 @@ impl DiskLimit {
         let utilisation = load.utilisation.filter(|share| *share > 0.0)?;
         let behind = load.backlog_utilisation.map_or(utilisation, |share| share.min(utilisation));
         Some(Self {
-            capacity: file.rate / utilisation.midpoint(behind),
-            without_backlog: file.rate / utilisation,
+            capacity: file.rate / utilisation,
             with_backlog: file.rate / behind,
             within_targets: file.rate / utilisation * file.targets.disk_utilisation,
         })

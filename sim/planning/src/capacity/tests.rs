@@ -88,8 +88,7 @@ fn the_lowest_limit_decides_and_a_missed_load_ends_the_range() {
             && advice.recommendation.contains("with a node down")
     );
     assert!(advice.steps[0].1.contains("n4 HOST:PORT --zone a\nstormglass cluster add n5 HOST:PORT --zone b"));
-    report.disk =
-        Some(DiskLimit { capacity: 100.0, without_backlog: 100.0, with_backlog: 100.0, within_targets: 70.0 });
+    report.disk = Some(DiskLimit { capacity: 100.0, with_backlog: 100.0, within_targets: 70.0 });
     report.set_limits(&file);
     assert_eq!((report.capacity, report.bottleneck), (100.0, Some("disk")));
     assert_eq!((report.sustainable, report.limited_by, report.finding()), (70.0, None, Finding::Misses));
@@ -107,4 +106,16 @@ fn a_light_load_does_not_excuse_a_setting_that_misses_the_targets() {
         assert!(report.sustainable > file.rate && advice.finding == Finding::Misses, "{report:?}");
         assert!(advice.recommendation.contains(remedy) && advice.steps.is_empty(), "{}", advice.recommendation);
     }
+}
+
+#[test]
+fn a_tiered_disk_is_full_when_each_level_rewrites_its_distinct_keys() {
+    let text = "cluster: { memtable_bytes: 2MiB, compaction: 'tiered,table_bytes=2MiB' }\nmachines: { disk: 20MB/s, memory: 8GB }\n\
+                workload: { keys: 200, value_bytes: 100kB, mix: { write: 1 } }";
+    let file = WorkloadFile::parse("w.yaml", text).unwrap();
+    let limit = DiskLimit::of(&file, &disk_load(&file, &Work::QUIET).unwrap().unwrap()).unwrap();
+    // A memtable has 21 writes, and a run of each further level four times as many. The log adds one copy.
+    let distinct_share = |writes: f64| 200.0 * (1.0 - libm::exp(-writes / 200.0)) / writes;
+    let copies = 1.0 + (0..7).map(|level| distinct_share(f64::from(21 << (2 * level)))).sum::<f64>();
+    assert!((limit.capacity * copies * 100e3 / 20e6 - 1.0).abs() < 0.04, "{limit:?}, {copies}");
 }

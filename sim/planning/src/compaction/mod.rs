@@ -137,7 +137,8 @@ pub(crate) fn disk_load(file: &WorkloadFile, work: &Work<'_>) -> Result<Option<D
     let utilisation = model.cost(&file.strategy, &tree).utilisation;
     let writes_per_second = model.node.writes_per_second;
     let copies = writes_per_second * file.nodes() as f64 / file.rate;
-    let limit = utilisation.filter(|_| writes_per_second > 0.0).map(|share| writes_per_second / share);
+    let limit =
+        utilisation.filter(|_| writes_per_second > 0.0 && work.has_time()).map(|share| writes_per_second / share);
     let backlog = limit.map(|limit| model.cost(&file.strategy, &model.with_backlog(&tree, limit)));
     Ok(Some(DiskLoad {
         written_bytes: [log_bytes(file), tree.written_bytes].map(|bytes| bytes * copies),
