@@ -1,7 +1,7 @@
 //! Words the capacity of a cluster.
 //! It decides nothing.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use reports::advice::{Advice, Finding, Plot, Section, duration};
 use stormglass_harness::runtime::Meters;
@@ -47,7 +47,7 @@ impl Report {
 
     /// If capacity grows in proportion to the nodes. `None` if no load meets the targets.
     fn nodes_needed(&self, file: &WorkloadFile) -> Option<usize> {
-        (self.sustainable > 0.0).then(|| (file.nodes() as f64 * self.rate / self.sustainable).ceil() as usize)
+        (self.sustainable > 0.0).then(|| file.nodes_for(self.rate / self.sustainable))
     }
 
     /// What has to change before the load matters.
@@ -122,11 +122,17 @@ impl Report {
             (Finding::Meets, _) => confirmation(file),
             (Finding::Misses, Some(needed)) if self.wrong_setting().is_none() => {
                 let added = (file.nodes() + 1..=needed).take(ADDED_NODES_MAX);
-                // New nodes fill the zones in turn.
-                let zones: BTreeSet<&String> = file.scenario.zones.values().collect();
-                let mut zones = zones.iter().cycle();
+                let mut zones = BTreeMap::<&String, usize>::new();
+                for zone in file.scenario.zones.values() {
+                    *zones.entry(zone).or_default() += 1;
+                }
+                let and_zones = if zones.is_empty() { "" } else { " and these zones" };
+                // Each new node joins the smallest zone.
                 let add = |node: usize| {
-                    let zone = zones.next().map(|zone| format!(" --zone {}", reports::shell_word(zone)));
+                    let zone = zones.iter_mut().min_by_key(|(_, nodes)| **nodes).map(|(zone, nodes)| {
+                        *nodes += 1;
+                        format!(" --zone {}", reports::shell_word(zone))
+                    });
                     format!("stormglass cluster add n{node} HOST:PORT{}", zone.unwrap_or_default())
                 };
                 let commands: Vec<String> = added.map(add).collect();
@@ -137,7 +143,7 @@ impl Report {
                     "Run"
                 };
                 let place = format!(
-                    "{first} this report again with `nodes: {needed}`. Then start the new nodes, and add them{rest}:"
+                    "{first} this report again with `nodes: {needed}`{and_zones}. Then start the new nodes, and add them{rest}:"
                 );
                 vec![(place, commands.join("\n") + "\nstormglass cluster rebalance")]
             }

@@ -84,7 +84,7 @@ fn the_lowest_limit_decides_and_a_missed_load_ends_the_range() {
     assert_eq!((report.curves[0].within_targets, report.capacity, report.bottleneck), (300.0, 400.0, Some("CPU")));
     let advice = report.advice(&file, String::new());
     assert!(
-        advice.recommendation.starts_with("Grow to about 8 nodes")
+        advice.recommendation.starts_with("Grow to about 9 nodes")
             && advice.recommendation.contains("with a node down")
     );
     assert!(advice.steps[0].1.contains("n4 HOST:PORT --zone a\nstormglass cluster add n5 HOST:PORT --zone b"));

@@ -55,7 +55,7 @@ impl Report {
             closest.compaction,
             closest.misses.join(" and "),
             needs(closest),
-            (file.nodes() as f64 * excess(closest)).ceil()
+            file.nodes_for(excess(closest))
         )
     }
 
@@ -72,7 +72,7 @@ impl Report {
         };
         let node = &self.node;
         let mut paragraphs = vec![format!(
-            "Each node holds {} keys, and takes {} writes and {} reads a second.",
+            "The fullest node holds {} keys, and takes {} writes and {} reads a second.",
             rounded(node.keys as f64),
             rounded(node.writes_per_second),
             rounded(node.reads_per_second)

@@ -70,7 +70,7 @@ pub struct Report {
     pub node: NodeLoad,
 }
 
-/// What one node does, whatever its strategy.
+/// What the fullest node does, whatever its strategy.
 #[derive(Debug, Clone, Serialize)]
 pub struct NodeLoad {
     pub keys: u64,
@@ -136,7 +136,7 @@ pub(crate) fn disk_load(file: &WorkloadFile, work: &Work<'_>) -> Result<Option<D
     let Some(tree) = model.tree(&file.strategy, work) else { return Ok(None) };
     let utilisation = model.cost(&file.strategy, &tree).utilisation;
     let writes_per_second = model.node.writes_per_second;
-    let copies = writes_per_second * file.nodes() as f64 / file.rate;
+    let copies = (1.0 - file.shares()[0]) * f64::from(file.scenario.cluster.replication);
     let limit =
         utilisation.filter(|_| writes_per_second > 0.0 && work.has_time()).map(|share| writes_per_second / share);
     let backlog = limit.map(|limit| model.cost(&file.strategy, &model.with_backlog(&tree, limit)));
@@ -197,8 +197,7 @@ fn size_text(bytes: u64) -> String {
 impl<'f> Model<'f> {
     fn new(file: &'f WorkloadFile) -> Result<Self, String> {
         let cluster = &file.scenario.cluster;
-        let nodes = file.nodes() as f64;
-        let held = f64::from(cluster.replication) / nodes;
+        let held = file.largest_share()?;
         let [reads, writes, deletes] = file.shares();
         let writes_per_second = file.rate * (writes + deletes) * held;
         let exponent = file.zipf_exponent();
@@ -228,7 +227,7 @@ impl<'f> Model<'f> {
         let memory_bytes = file.lowest_limit(|machine| machine.memory_bytes).unwrap_or(cluster.memory_bytes);
         let node = NodeLoad {
             keys: workload.keys,
-            reads_per_second: file.rate * reads * replicas_read(file) as f64 / nodes,
+            reads_per_second: file.rate * reads * replicas_read(file) as f64 / f64::from(cluster.replication) * held,
             writes_per_second,
             compression_ratio,
             disk_bytes_per_second: file.lowest_limit(|machine| machine.disk_bytes_per_second),

@@ -97,3 +97,14 @@ fn the_space_of_a_tiered_tree_is_that_of_a_much_longer_simulation() {
     let late = model.tree(&tiered, &Work::QUIET).unwrap().peak_bytes as f64;
     assert!(late > 2.0 * early && (reported / late - 1.0).abs() < 0.03, "{early}, {late}, {reported}");
 }
+
+#[test]
+fn a_node_relieves_only_its_own_zone() {
+    let keys = |cluster: &str| {
+        let file =
+            WorkloadFile::parse("w.yaml", &format!("cluster: {{ {cluster} }}\nworkload: {{ keys: 1000 }}")).unwrap();
+        Model::new(&file).unwrap().node.keys
+    };
+    assert_eq!(keys("nodes: 4"), 750);
+    assert_eq!(keys("nodes: 4, zones: { n1: eu/a, n2: eu/b, n3: eu/c, n4: eu/a }"), 1_000);
+}

@@ -19,6 +19,7 @@ mod tests;
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use cluster::ring::Placement;
 use engine::compaction::Strategy;
 use stormglass_harness::runtime::Resources;
 use stormglass_runner::scenario::{KeyDistribution, Scenario};
@@ -98,6 +99,27 @@ impl WorkloadFile {
 
     pub(crate) fn nodes(&self) -> usize {
         self.scenario.cluster.node_count.into()
+    }
+
+    pub(crate) fn placement(&self, replication: usize) -> Result<Placement, String> {
+        let nodes: Vec<_> = self.scenario.cluster.nodes().collect();
+        Placement::new(1, &nodes, replication, self.scenario.cluster.partition_count)
+            .and_then(|placement| placement.in_zones(self.scenario.zones.clone()))
+            .map_err(|error| error.to_string())
+    }
+
+    /// The share of the keys on the fullest node.
+    pub(crate) fn largest_share(&self) -> Result<f64, String> {
+        let cluster = &self.scenario.cluster;
+        let placement = self.placement(cluster.replication.into())?;
+        let most = cluster.nodes().map(|node| placement.held_by(node).count()).max().unwrap_or(0);
+        Ok(most as f64 / placement.all().count() as f64)
+    }
+
+    /// The nodes for `times` the load. A new node relieves only its own zone, so all zones grow.
+    pub(crate) fn nodes_for(&self, times: f64) -> usize {
+        let zones = self.scenario.zones.values().collect::<BTreeSet<_>>().len().max(1) as f64;
+        ((self.nodes() as f64 * times / zones).ceil() * zones) as usize
     }
 
     /// The lowest limit of any node; `None` if none has it.

@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use cluster::coordinator::Level;
-use cluster::ring::Placement;
 use cluster::world::NodeId;
 use serde::Serialize;
 use stormglass_runner::scenario::{PerKind, Scenario, WorkloadKind};
@@ -91,9 +90,7 @@ impl Quorums {
     pub(super) fn guarantees(self, file: &WorkloadFile) -> Result<Guarantees, String> {
         let scenario = &file.scenario;
         let nodes: Vec<NodeId> = scenario.cluster.nodes().collect();
-        let placement = Placement::new(1, &nodes, self.replication, scenario.cluster.partition_count)
-            .and_then(|placement| placement.in_zones(scenario.zones.clone()))
-            .map_err(|error| error.to_string())?;
+        let placement = file.placement(self.replication)?;
         let sets: BTreeSet<&[NodeId]> = placement.all().map(|partition| placement.replicas(partition)).collect();
         let centres: BTreeSet<&str> = nodes.iter().map(|node| scenario.data_centre(*node)).collect();
         let mut all = Guarantees { is_fresh: true, is_available: true, is_durable: true, keeps_a_replica: true };
