@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::{Value, json};
-use stormglass_planning::source::statistics::{Reading, Statistics};
+use stormglass_planning::source::statistics::{Reading, Sample, Statistics};
 use stormglass_planning::source::{Profile, Progress};
 
 use crate::{Failed, print_as, progress};
@@ -24,7 +24,7 @@ pub(crate) struct Workload {
     /// YCSB properties, or a CSV trace.
     #[arg(value_name = "FILE", required_unless_present = "node", conflicts_with_all = ["node", "keyspace", "time", "certs", "token_file", "stormglass"])]
     source: Option<PathBuf>,
-    /// Measure the running cluster of this node.
+    /// Measure the running cluster of this node. This also reads up to 1,000 rows, for their sizes.
     #[arg(long, value_name = "HOST:PORT")]
     node: Option<String>,
     /// The keyspace to measure [default: the default keyspace].
@@ -73,7 +73,7 @@ pub(crate) fn parse_time(text: &str) -> Result<Duration, String> {
 
 fn measure(arguments: &Workload, is_json: bool) -> Result<Statistics, Failed> {
     let program = arguments.stormglass.clone().map_or_else(crate::syscalls::beside, Ok)?;
-    let ask = |words: &[&str]| {
+    let command = |words: &[&str]| {
         let mut command = Command::new(&program);
         command.args(words).args(arguments.node.iter().map(|node| format!("--node={node}")));
         for (option, path) in [("--certs", &arguments.certs), ("--token-file", &arguments.token_file)] {
@@ -81,8 +81,9 @@ fn measure(arguments: &Workload, is_json: bool) -> Result<Statistics, Failed> {
                 command.arg(option).arg(path);
             }
         }
-        json_output(command)
+        command
     };
+    let ask = |words: &[&str]| json_output(command(words));
     let table = |name: &str| Ok::<_, Failed>(ask(&["system", name, "--all"])?.as_array().cloned().unwrap_or_default());
     let read =
         || Ok::<_, Failed>((Instant::now(), Reading { operations: table("operations")?, engine: table("engine")? }));
@@ -100,7 +101,13 @@ fn measure(arguments: &Workload, is_json: bool) -> Result<Statistics, Failed> {
     std::thread::sleep(arguments.time);
     spinner.finish_and_clear();
     let (ended, after) = read()?;
+    let sample = Sample::take(|limit| {
+        let mut scan = command(&["scan", "--timeout=10s", &format!("--limit={limit}")]);
+        scan.args(arguments.keyspace.iter().map(|name| format!("--keyspace={name}")));
+        json_lines(scan)
+    });
     Ok(Statistics {
+        sample,
         before,
         after,
         seconds: (ended - began).as_secs_f64(),
@@ -111,18 +118,25 @@ fn measure(arguments: &Workload, is_json: bool) -> Result<Statistics, Failed> {
 }
 
 /// Runs a `stormglass` command that prints one JSON value.
-pub(crate) fn json_output(mut command: Command) -> Result<Value, Failed> {
+pub(crate) fn json_output(command: Command) -> Result<Value, Failed> {
+    json_lines(command)
+        .map_err(Failed::environment)?
+        .pop()
+        .ok_or_else(|| Failed::environment("stormglass printed nothing"))
+}
+
+fn json_lines(mut command: Command) -> Result<Vec<Value>, String> {
     let program = Path::new(command.get_program()).display().to_string();
-    let failed = |why: &dyn std::fmt::Display| Failed::environment(format!("{program}: {why}"));
+    let failed = |why: &dyn std::fmt::Display| format!("{program}: {why}");
     let output = command.arg("--json").output().map_err(|error| failed(&error))?;
-    let value = serde_json::from_slice::<Value>(&output.stdout);
     if output.status.success() {
-        return value.map_err(|error| failed(&error));
+        let values = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
+        return values.collect::<Result<_, _>>().map_err(|error| failed(&error));
     }
     let printed = if output.stderr.is_empty() { output.stdout } else { output.stderr };
     if let Some(why) = serde_json::from_slice::<Value>(&printed).ok().as_ref().and_then(|error| error["error"].as_str())
     {
-        return Err(Failed::environment(why));
+        return Err(why.to_string());
     }
     Err(failed(&String::from_utf8_lossy(&printed).trim().chars().take(400).collect::<String>()))
 }

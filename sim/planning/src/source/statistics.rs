@@ -3,9 +3,11 @@
 //! ```text
 //!   operations   the rate and the mix of one keyspace      engine, levels   the size of a write; the number of keys
 //!   keyspaces    its replication, levels and kind          cluster status   the nodes and their zones
+//!   scan         the sizes of its first rows, because the engine counts all keyspaces together
 //! ```
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use serde_json::Value;
 
@@ -27,6 +29,46 @@ pub struct Statistics {
     pub keyspaces: Vec<Value>,
     /// The output of `stormglass cluster status --json`.
     pub status: Value,
+    pub sample: Sample,
+}
+
+/// The first rows of the keyspace.
+#[derive(Debug, Clone, Default)]
+pub struct Sample {
+    rows: u64,
+    key_bytes: u64,
+    value_bytes: u64,
+    /// Whether the keyspace has no others.
+    is_complete: bool,
+    /// Why there are no rows.
+    failure: Option<String>,
+}
+
+/// A first scan finds how many rows fit in the bytes of a sample.
+const SAMPLE_ROWS: RangeInclusive<u64> = 4..=1_000;
+const SAMPLE_BYTES: u64 = 4_000_000;
+
+impl Sample {
+    /// `scan` returns the rows of `stormglass scan --json`, up to a limit.
+    pub fn take(scan: impl Fn(u64) -> Result<Vec<Value>, String>) -> Self {
+        let take = |limit: u64| scan(limit).map(|rows| Self::of(&rows, limit));
+        let sample = take(*SAMPLE_ROWS.start()).and_then(|first| {
+            let limit = (SAMPLE_BYTES * first.rows / first.value_bytes.max(1)).min(*SAMPLE_ROWS.end());
+            if first.is_complete || limit <= first.rows { Ok(first) } else { take(limit) }
+        });
+        sample.unwrap_or_else(|why| Self { failure: Some(why), ..Self::default() })
+    }
+
+    fn of(rows: &[Value], limit: u64) -> Self {
+        let length = |row: &Value, field: &str| match row[format!("{field}_base64")].as_str() {
+            Some(encoded) => encoded.trim_end_matches('=').len() * 3 / 4,
+            None => row[field].as_str().map_or(0, str::len),
+        };
+        let [key_bytes, value_bytes] =
+            ["key", "value"].map(|field| rows.iter().map(|row| length(row, field) as u64).sum());
+        let rows = rows.len() as u64;
+        Self { rows, key_bytes, value_bytes, is_complete: rows < limit, failure: None }
+    }
 }
 
 const READS: [&str; 2] = ["get", "get_cells"];
@@ -34,7 +76,7 @@ const WRITES: [&str; 4] = ["put", "conditional_put", "patch", "increment"];
 const DELETES: [&str; 2] = ["delete", "conditional_delete"];
 
 /// Requests that are no part of a workload. The items of a batch are counted by themselves.
-const OVERHEAD: [&str; 5] = ["metadata", "system_table", "status", "get_batch", "put_batch"];
+const OVERHEAD: [&str; 6] = ["metadata", "system_table", "status", "node_status", "get_batch", "put_batch"];
 
 fn number(row: &Value, field: &str) -> u64 {
     row[field].as_u64().unwrap_or(0)
@@ -84,35 +126,78 @@ impl Statistics {
         let mut requests = self.requests(keyspace)?;
         let mut take = |names: &[&str]| names.iter().filter_map(|name| requests.remove(*name)).sum::<u64>() as f64;
         let mix = [take(&READS), take(&WRITES), take(&DELETES)];
-        take(&OVERHEAD);
+        let others: Vec<String> = requests.iter().map(|(name, count)| format!("{count} {name}")).collect();
+        let others = others.join(", ");
         if mix == [0.0; 3] {
+            let cause = if others.is_empty() {
+                "measure for longer, or name another with --keyspace".to_string()
+            } else {
+                format!("the reports do not model its requests: {others}")
+            };
             return Err(format!(
-                "the keyspace had no reads or writes of single keys in {:.0} s; measure for longer, or name another with --keyspace",
+                "the keyspace had no reads or writes of single keys in {:.0} s; {cause}",
                 self.seconds
             ));
         }
-        let rate = (mix.iter().sum::<f64>() / self.seconds).round().max(1.0) as u64;
-        let mut profile = Profile { rate: Some(rate), keys: (self.rows() / replication).max(1), ..Profile::default() };
+        let mut profile = Profile {
+            rate: Some((mix.iter().sum::<f64>() / self.seconds).round().max(1.0) as u64),
+            keys: self.sample.rows.max(1),
+            key_bytes: self.sample.key_bytes.checked_div(self.sample.rows),
+            ..Profile::default()
+        };
         profile.notes.push(format!(
-            "Measured for {:.0} s. The number of keys and the size of values are estimates over all keyspaces. Statistics show \
-             no key sizes, skew or compressibility, and no limits of the machines. The levels are the keyspace's defaults, which \
-             clients may override.",
+            "Measured for {:.0} s. Statistics show no skew, compressibility, compaction strategy or limits of the machines. The \
+             levels are the keyspace's defaults, which clients may override.",
             self.seconds
         ));
-        requests.retain(|_, count| *count > 0);
-        if !requests.is_empty() {
-            let others: Vec<String> = requests.iter().map(|(name, count)| format!("{count} {name}")).collect();
-            profile.notes.push(format!("These requests are left out: {}.", others.join(", ")));
+        if !self.sample.is_complete {
+            profile.keys = profile.keys.max(self.rows() / replication);
+            profile.notes.push("The number of keys is an estimate over all keyspaces.".to_string());
         }
-        let profile = profile.with_mix(mix);
-        let row_bytes = if mix[1] > 0.0 { self.written_row_bytes(settings)? } else { None };
-        let value_bytes = |row_bytes: f64| (row_bytes - (KEY_BYTES_DEFAULT + ROW_OVERHEAD_BYTES) as f64).max(0.0);
-        match (row_bytes, self.stored_row_bytes()) {
-            // A delete stores a row without a value.
-            (Some(written), _) => profile.with_value_bytes(value_bytes(written) * (mix[1] + mix[2]) / mix[1]),
-            (None, Some(stored)) => profile.with_value_bytes(value_bytes(stored)),
-            (None, None) => Ok(profile),
+        if !others.is_empty() {
+            profile.notes.push(format!("These requests are left out: {others}."));
         }
+        let elsewhere = self.requests_elsewhere(keyspace)?;
+        if elsewhere > 0 {
+            profile
+                .notes
+                .push(format!("Other keyspaces load the same machines. Their {elsewhere} requests are left out."));
+        }
+        let is_plain = settings["conflict"] == "lww" && number(settings, "indexes") == 0;
+        if !is_plain {
+            profile.notes.push("The writes of indexes and change feeds are left out.".to_string());
+        }
+        self.with_sizes(profile.with_mix(mix), settings, is_plain && elsewhere == 0)
+    }
+
+    /// With `is_alone`, the engine wrote only this keyspace's values, which says more than a sample.
+    fn with_sizes(&self, mut profile: Profile, settings: &Value, is_alone: bool) -> Result<Profile, String> {
+        let [_, writes, deletes] = profile.mix.map(|share| share as f64);
+        let other_bytes = profile.key_bytes.unwrap_or(KEY_BYTES_DEFAULT) + ROW_OVERHEAD_BYTES;
+        let value_bytes = |row_bytes: f64| (row_bytes - other_bytes as f64).max(0.0);
+        let written = self.written_row_bytes(settings)?.filter(|_| writes > 0.0);
+        // A delete stores a row without a value.
+        let written = written.map(|bytes| value_bytes(bytes) * (writes + deletes) / writes);
+        if let Some(bytes) = written.filter(|_| is_alone) {
+            return profile.with_value_bytes(bytes);
+        }
+        let sample = &self.sample;
+        if sample.rows > 0 {
+            profile.notes.push(format!("The size of values is the mean of the first {} rows.", sample.rows));
+            return profile.with_value_bytes(sample.value_bytes as f64 / sample.rows as f64);
+        }
+        let Some(bytes) = written.or(self.stored_row_bytes().map(value_bytes)) else { return Ok(profile) };
+        profile.notes.push(format!(
+            "The size of values is a mean over all keyspaces, because a scan gave no sample: {}.",
+            sample.failure.as_deref().unwrap_or("the keyspace is empty")
+        ));
+        profile.with_value_bytes(bytes)
+    }
+
+    fn requests_elsewhere(&self, keyspace: &str) -> Result<u64, String> {
+        let names: BTreeSet<&str> = self.after.operations.iter().filter_map(|row| row["keyspace"].as_str()).collect();
+        let others = names.into_iter().filter(|name| *name != keyspace);
+        others.map(|name| Ok(self.requests(name)?.values().sum::<u64>())).sum()
     }
 
     /// The mean size of the rows that were written between the readings.
@@ -154,6 +239,7 @@ impl Statistics {
             let count = requests.entry(operation).or_default();
             *count = count.checked_sub(before).ok_or("a node restarted during the measurement; try again")?;
         }
+        requests.retain(|name, count| *count > 0 && !OVERHEAD.contains(&name.as_str()));
         Ok(requests)
     }
 
@@ -197,6 +283,7 @@ mod tests {
             seconds: 10.0,
             levels: vec![level("n1"), level("n4")],
             keyspaces: vec![settings],
+            sample: Sample::default(),
             status: json!({ "members": { "n1": { "zone": "eu/a" }, "n4": { "zone": "eu/b" } } }),
         }
     }
@@ -220,6 +307,22 @@ mod tests {
         linearizable.keyspaces[0]["conflict"] = json!("linearizable");
         linearizable.after.engine[0]["operations_committed"] = json!(2_100);
         assert_eq!(value_bytes(linearizable), 500.0);
+    }
+
+    #[test]
+    fn beside_another_keyspace_the_sizes_come_from_a_sample() {
+        let row = json!({ "key": "\\xff", "key_base64": "/w==", "value": "v".repeat(3_000) });
+        let sample = Sample::take(|limit| Ok(vec![row.clone(); limit.min(20) as usize]));
+        let mut shared = Statistics { sample, ..statistics() };
+        shared.after.operations.push(json!({ "keyspace": "carts", "operation": "transact", "ok": 70 }));
+        let text = shared.to_yaml("orders").unwrap();
+        let file = WorkloadFile::parse("x.yaml", &text).unwrap();
+        assert_eq!((file.keys, file.key_bytes, file.value_bytes()), (20, 1, 3_000.0));
+        assert!(text.contains("Their 70 requests"), "{text}");
+        shared.sample = Sample::take(|_| Err("forbidden".to_string()));
+        assert!(shared.to_yaml("orders").unwrap().contains("forbidden"));
+        shared.keyspaces[0]["keyspace"] = json!("carts");
+        assert!(shared.to_yaml("carts").unwrap_err().ends_with("do not model its requests: 70 transact"));
     }
 
     #[test]
