@@ -66,7 +66,7 @@ class Case:
 
 
 # As on a node with the default sizes, the writes in flight are a small part of a memtable. If they exceed one, they
-# displace compactions, which then merge more at a time; the report gives only a bound for that.
+# displace compactions, which then merge more at a time; the report does not model that.
 LEVELED = {"memtable_bytes": "2MiB", "compaction": "leveled,fanout=6,base_bytes=8MiB,table_bytes=2MiB"}
 TIERED = {"memtable_bytes": "4MiB", "compaction": "tiered,runs=3,table_bytes=4MiB"}
 CASES = (

@@ -263,15 +263,12 @@ impl Report {
 
     fn uncertainty(&self, file: &WorkloadFile) -> Section {
         let mut notes = vec![accuracy::sentence()];
-        if let Some(disk) =
-            self.disk.filter(|disk| self.bottleneck == Some("disk") && disk.with_backlog > 1.02 * disk.capacity)
-        {
-            notes.push(format!(
-                "The disks are full at {} a second. Enough concurrent writes make compaction fall behind and merge more at a time, \
-                 which may raise that to at most {}, with higher latency.",
-                rounded(disk.capacity),
-                rounded(disk.with_backlog)
-            ));
+        if self.bottleneck == Some("disk") {
+            notes.push(
+                "The disk's capacity assumes that compaction keeps up. If the writes in flight are as large as a memtable, it falls \
+                 behind and merges more at a time, so real nodes may serve more, with higher latency."
+                    .to_string(),
+            );
         }
         if file.has_default_costs {
             notes.push(

@@ -97,8 +97,6 @@ pub struct Report {
 pub struct DiskLimit {
     /// The load that fills a disk on which compaction keeps up.
     pub capacity: f64,
-    /// An upper bound, for a log that always goes ahead of compactions. On a real disk it waits in the same queue.
-    pub with_backlog: f64,
     pub within_targets: f64,
 }
 
@@ -192,10 +190,8 @@ fn expected_share(file: &WorkloadFile, condition: Condition) -> f64 {
 impl DiskLimit {
     fn of(file: &WorkloadFile, load: &DiskLoad) -> Option<Self> {
         let utilisation = load.utilisation.filter(|share| *share > 0.0)?;
-        let behind = load.backlog_utilisation.map_or(utilisation, |share| share.min(utilisation));
         Some(Self {
             capacity: file.rate / utilisation,
-            with_backlog: file.rate / behind,
             within_targets: file.rate / utilisation * file.targets.disk_utilisation,
         })
     }

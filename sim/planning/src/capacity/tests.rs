@@ -88,7 +88,7 @@ fn the_lowest_limit_decides_and_a_missed_load_ends_the_range() {
             && advice.recommendation.contains("with a node down")
     );
     assert!(advice.steps[0].1.contains("n4 HOST:PORT --zone a\nstormglass cluster add n5 HOST:PORT --zone b"));
-    report.disk = Some(DiskLimit { capacity: 100.0, with_backlog: 100.0, within_targets: 70.0 });
+    report.disk = Some(DiskLimit { capacity: 100.0, within_targets: 70.0 });
     report.set_limits(&file);
     assert_eq!((report.capacity, report.bottleneck), (100.0, Some("disk")));
     assert_eq!((report.sustainable, report.limited_by, report.finding()), (70.0, None, Finding::Misses));

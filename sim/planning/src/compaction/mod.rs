@@ -16,7 +16,7 @@ use reports::advice::Finding;
 use serde::Serialize;
 use stormglass_tools::amplify::real::Measures;
 use stormglass_tools::amplify::sustained::{Sustained, measure_compressed, sustained};
-use stormglass_tools::amplify::{Arrivals, Distribution, Habits, Load, Pace, Workload, simulate_paced};
+use stormglass_tools::amplify::{Distribution, Habits, Load, Workload};
 
 use crate::file::WorkloadFile;
 use crate::skew;
@@ -35,8 +35,8 @@ const MEMTABLES_MIN: f64 = 200.0;
 /// The most memtables that a node's data may fill.
 const MEMTABLES_MAX: f64 = 100_000.0;
 
-/// A disk is saturated by offering it this many times what it sustains without a backlog.
-const OVERLOAD: f64 = 2.0;
+/// Tiered merges take whole runs, so fewer and larger tables give the same result sooner.
+const RUN_TABLES_MAX: f64 = 64.0;
 
 /// One strategy on one node.
 #[derive(Debug, Clone, Serialize)]
@@ -93,8 +93,6 @@ pub(crate) struct DiskLoad {
     pub(crate) lacks_space: bool,
     /// At the file's rate; `None` for a disk without limits.
     pub(crate) utilisation: Option<f64>,
-    /// The same if compactions have as large a backlog as the engine allows. They then merge more at a time.
-    pub(crate) backlog_utilisation: Option<f64>,
 }
 
 struct Model<'f> {
@@ -135,16 +133,11 @@ pub(crate) fn disk_load(file: &WorkloadFile, work: &Work<'_>) -> Result<Option<D
     let model = Model::new(file)?;
     let Some(tree) = model.tree(&file.strategy, work) else { return Ok(None) };
     let utilisation = model.cost(&file.strategy, &tree).utilisation;
-    let writes_per_second = model.node.writes_per_second;
     let copies = (1.0 - file.shares()[0]) * f64::from(file.scenario.cluster.replication);
-    let limit =
-        utilisation.filter(|_| writes_per_second > 0.0 && work.has_time()).map(|share| writes_per_second / share);
-    let backlog = limit.map(|limit| model.cost(&file.strategy, &model.with_backlog(&tree, limit)));
     Ok(Some(DiskLoad {
         written_bytes: [log_bytes(file), tree.written_bytes].map(|bytes| bytes * copies),
         lacks_space: file.targets.disk_bytes.is_some_and(|most| tree.year_peak_bytes > most),
         utilisation,
-        backlog_utilisation: backlog.and_then(|choice| choice.utilisation),
     }))
 }
 
@@ -242,36 +235,19 @@ impl<'f> Model<'f> {
     }
 
     fn tree(&self, strategy: &Strategy, work: &Work<'_>) -> Option<Sustained> {
-        let options = Options { strategy: strategy.clone(), ..self.options.clone() };
+        let mut options = Options { strategy: strategy.clone(), ..self.options.clone() };
+        if let Strategy::Tiered(Tiered { table_bytes, .. }) | Strategy::LazyLeveled(LazyLeveled { table_bytes, .. }) =
+            &mut options.strategy
+        {
+            let data_bytes = self.workload.keys as f64 * self.measures.sizes.value_bytes;
+            *table_bytes = (*table_bytes).max((data_bytes / RUN_TABLES_MAX) as u64);
+        }
         let mut tree = sustained(&self.workload, &options, &self.measures, &|| work.has_time())?;
         // The model needs writes, but without any no old versions pile up.
         if self.node.writes_per_second == 0.0 {
             tree.year_peak_bytes = tree.live_bytes;
         }
         Some(tree)
-    }
-
-    /// The file's own tree on a disk that keeps up with `writes_per_second`, and is offered more.
-    fn with_backlog(&self, tree: &Sustained, writes_per_second: f64) -> Sustained {
-        let options = Options { strategy: self.file.strategy.clone(), ..self.options.clone() };
-        let rate = (OVERLOAD * writes_per_second).ceil();
-        let moved_bytes = log_bytes(self.file) + tree.written_bytes + tree.read_bytes;
-        let pace =
-            Pace { disk_bytes_per_second: (rate / OVERLOAD * moved_bytes) as u64, arrivals: Arrivals::default() };
-        let traffic = |overwrites: u64| {
-            let workload = Workload { overwrites, rate: rate as u64, ..self.workload.clone() };
-            let ways = simulate_paced(&workload, &options, &self.measures, &pace).outcome.traffic;
-            [ways.values().map(|way| way.bytes_written).sum::<u64>(), ways.values().map(|way| way.bytes_read).sum()]
-        };
-        // The difference leaves out the time in which the data grows.
-        let overwrites = self.workload.overwrites;
-        let [early, all] = [overwrites / 3, overwrites].map(traffic);
-        let per_write =
-            |kind: usize| all[kind].saturating_sub(early[kind]) as f64 / (overwrites - overwrites / 3) as f64;
-        let mut behind = *tree;
-        behind.written_bytes = per_write(0);
-        behind.read_bytes = per_write(1);
-        behind
     }
 
     fn cost(&self, strategy: &Strategy, tree: &Sustained) -> Choice {

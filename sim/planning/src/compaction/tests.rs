@@ -53,9 +53,15 @@ fn compactions_read_from_the_disk_only_if_the_tables_exceed_the_memory() {
 }
 
 #[test]
-fn a_backlog_makes_compaction_cheaper() {
-    let load = disk_load(&file("disk: 10MB/s", "mix: { write: 1 }", ""), &Work::QUIET).unwrap().unwrap();
-    assert!((0.4..0.98).contains(&(load.backlog_utilisation.unwrap() / load.utilisation.unwrap())), "{load:?}");
+fn larger_tables_do_not_change_the_cost_of_tiered_merges() {
+    let file = file("", "", "");
+    let model = Model::new(&file).unwrap();
+    for text in ["tiered,table_bytes=256KiB", "lazy-leveled,table_bytes=256KiB"] {
+        let options = Options { strategy: cluster::config::parse_compaction(text).unwrap(), ..model.options.clone() };
+        let exact = sustained(&model.workload, &options, &model.measures, &|| true).unwrap();
+        let coarse = model.tree(&options.strategy, &Work::QUIET).unwrap();
+        assert!((coarse.written_bytes / exact.written_bytes - 1.0).abs() < 0.01, "{exact:?}, {coarse:?}");
+    }
 }
 
 #[test]

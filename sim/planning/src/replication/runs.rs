@@ -14,6 +14,7 @@ use stormglass_runner::scenario::{PerKind, Scenario, time_text};
 
 use super::quorums::Quorums;
 use crate::file::{WorkloadFile, with_faults};
+use crate::source::VALUE_BYTES_MIN;
 
 const SETTLING_MICROS: u64 = 200_000;
 const HEALTHY_MICROS: RangeInclusive<u64> = 4_000_000..=200_000_000;
@@ -30,6 +31,11 @@ const RATE_MAX: f64 = 400.0;
 const BYTES_PER_SECOND_MAX: f64 = 4e6;
 const RATE_MIN: f64 = 20.0;
 const KEYS_MAX: u64 = 200;
+
+/// Larger values would cost seconds in each run.
+const VALUE_BYTES_MAX: f64 = 100_000.0;
+/// That leaves room for heartbeats.
+const SLOWED_BYTES_PER_SECOND_MIN: u64 = 50_000;
 
 /// Besides a value, the messages of a request have about this size.
 const REQUEST_BYTES: f64 = 200.0;
@@ -107,6 +113,25 @@ fn healthy_micros(file: &WorkloadFile) -> u64 {
     (REQUESTS_MIN * 1_000_000 / rate(file)).clamp(*HEALTHY_MICROS.start(), *HEALTHY_MICROS.end())
 }
 
+/// Shrinks values to a mean of `bytes_max`, and slows the machines so that a value takes as long. Returns the new mean.
+pub(super) fn shrink_values(file: &WorkloadFile, scenario: &mut Scenario, bytes_max: f64) -> u32 {
+    let mut share = (bytes_max / file.value_bytes()).min(1.0);
+    if let Some(link) = file.lowest_limit(|machine| machine.link_bytes_per_second) {
+        share = share.max(SLOWED_BYTES_PER_SECOND_MIN as f64 / link as f64).min(1.0);
+    }
+    let shrunk = |bytes: u64| ((bytes as f64 * share).ceil() as u64).max(bytes.min(VALUE_BYTES_MIN));
+    for machine in scenario.load.machines.iter_mut().map(|plan| &mut plan.resources) {
+        machine.link_bytes_per_second = shrunk(machine.link_bytes_per_second);
+        machine.disk_bytes_per_second = shrunk(machine.disk_bytes_per_second);
+        machine.kilobyte_micros = (machine.kilobyte_micros as f64 / share) as u64;
+    }
+    for bytes in [&mut scenario.workload.value_bytes_least, &mut scenario.workload.value_bytes_most] {
+        *bytes = shrunk(u64::from(*bytes)) as u32;
+    }
+    scenario.load.large_bytes = shrunk(scenario.load.large_bytes);
+    (file.value_bytes() * share).round() as u32
+}
+
 /// The nodes of the widest tolerated loss.
 pub(crate) fn victims(file: &WorkloadFile) -> Vec<NodeId> {
     let scenario = &file.scenario;
@@ -126,6 +151,7 @@ fn loses_a_disk(file: &WorkloadFile, quorums: Quorums) -> bool {
 pub(super) fn scenario(file: &WorkloadFile, quorums: Quorums) -> Result<Scenario, String> {
     let mut scenario = file.with_few_keys(KEYS_MAX);
     quorums.apply(&mut scenario);
+    shrink_values(file, &mut scenario, VALUE_BYTES_MAX);
     scenario.load.retries = 0;
     scenario.workload.client_count = 4 * u32::from(scenario.cluster.node_count);
     scenario.workload.duration_micros = healthy_micros(file) + FAULTS_MICROS;

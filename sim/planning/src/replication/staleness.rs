@@ -17,7 +17,7 @@ use stormglass_check::history::{History, OperationKind, Outcome};
 use stormglass_runner::scenario::{ListedOperation, Scenario};
 
 use super::quorums::Quorums;
-use super::runs::light_rate;
+use super::runs::{light_rate, shrink_values};
 use crate::file::WorkloadFile;
 
 const WRITES_PER_RUN: u64 = 300;
@@ -28,10 +28,8 @@ const POINTS: u64 = 12;
 pub(super) const POINT_READS_MIN: u64 = 100;
 const LIGHT_GAP_MICROS_MAX: u64 = 2_000_000;
 const GAP_MICROS: RangeInclusive<u64> = 10_000..=200_000;
-/// Larger values would cost memory. Links and disks are slowed instead, so that a value takes as long.
+/// Larger values would cost memory.
 const VALUE_BYTES_MAX: f64 = 16_384.0;
-/// That leaves room for heartbeats.
-const SLOWED_BYTES_PER_SECOND_MIN: u64 = 50_000;
 
 /// The reads of one write: the time since its acknowledgement, and whether they missed it.
 pub(super) type Trial = Vec<(u64, bool)>;
@@ -64,20 +62,6 @@ fn ages_of_target(file: &WorkloadFile) -> RangeInclusive<u64> {
     file.targets.stale_micros * 3 / 4..=file.targets.stale_micros
 }
 
-/// Returns the size of the values that stand for the file's on these machines.
-fn shrink_values(file: &WorkloadFile, scenario: &mut Scenario) -> u32 {
-    let mut share = (VALUE_BYTES_MAX / file.value_bytes()).min(1.0);
-    if let Some(link) = file.lowest_limit(|machine| machine.link_bytes_per_second) {
-        share = share.max(SLOWED_BYTES_PER_SECOND_MIN as f64 / link as f64).min(1.0);
-    }
-    for machine in scenario.load.machines.iter_mut().map(|plan| &mut plan.resources) {
-        for limit in [&mut machine.link_bytes_per_second, &mut machine.disk_bytes_per_second] {
-            *limit = (*limit as f64 * share).ceil() as u64;
-        }
-    }
-    (file.value_bytes() * share).round() as u32
-}
-
 /// `write_micros` is how long a write usually takes, by which the reads are timed.
 pub(super) fn run(file: &WorkloadFile, quorums: Quorums, write_micros: u64, seed: u64) -> Result<Vec<Trial>, String> {
     let mut scenario = file.scenario.clone();
@@ -88,7 +72,7 @@ pub(super) fn run(file: &WorkloadFile, quorums: Quorums, write_micros: u64, seed
     let gap_micros = (4 * scenario.disk.latency.p99_micros).clamp(*GAP_MICROS.start(), *GAP_MICROS.end());
     let light_micros = ((READS_PER_WRITE + 1) as f64 * 1e6 / light_rate(file)) as u64;
     let gap_micros = gap_micros.max(light_micros.min(LIGHT_GAP_MICROS_MAX));
-    let value_bytes = shrink_values(file, &mut scenario);
+    let value_bytes = shrink_values(file, &mut scenario, VALUE_BYTES_MAX);
     let horizon = horizon_micros(file);
     let target = ages_of_target(file);
     let mut rng = Rng::from_seed(seed).fork("staleness");

@@ -123,3 +123,12 @@ fn targets_that_nothing_meets_get_no_recommendation() {
             .starts_with("No setting meets the targets. The closest is 3 replicas with reads at quorum")
     );
 }
+
+#[test]
+fn a_shrunk_value_takes_as_long_as_the_real_one() {
+    let text = "machines: { link: 10MB/s }\nworkload: { keys: 9, rate: 2, value_bytes: 1MB }";
+    let file = WorkloadFile::parse("w.yaml", text).unwrap();
+    let writes = Latency::of(&runs::run(&file, Quorums::of(&file), 1).unwrap().write_micros).unwrap();
+    // Two copies share the link for 200 ms.
+    assert!((190_000..260_000).contains(&writes.p50_micros), "{writes:?}");
+}

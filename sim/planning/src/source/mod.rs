@@ -161,7 +161,7 @@ impl Profile {
     }
 }
 
-const VALUE_BYTES_MIN: u64 = 16;
+pub(crate) const VALUE_BYTES_MIN: u64 = 16;
 
 fn comment(text: &str) -> String {
     let mut lines = vec!["#".to_string()];
