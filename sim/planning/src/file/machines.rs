@@ -92,6 +92,11 @@ impl Reader {
     }
 
     fn machine(&mut self, machine: &mut Map, calibrated: Processor) -> Processor {
+        if let Some(Node::Scalar(link)) = machine.get("link")
+            && let Some(bytes) = bytes_of_bits(link)
+        {
+            machine.set("link", Node::Scalar(bytes.to_string()));
+        }
         let has_cores = machine.get("cores").is_some() || calibrated.millicores.is_some();
         let own = self.processor(machine);
         let cost_nanos = std::array::from_fn(|cost| own.cost_nanos[cost].or(calibrated.cost_nanos[cost]));
@@ -113,6 +118,12 @@ impl Reader {
         self.sort_keys(&mut costs, (&COST_NAMES, &[]));
         Processor { millicores, cost_nanos: COST_NAMES.map(|name| self.value(&mut costs, name, cost_nanos)) }
     }
+}
+
+/// Links are sold in bits: `10Gbit/s` or `100 Mbps`. `None` for any other unit.
+fn bytes_of_bits(text: &str) -> Option<u64> {
+    let count = ["bit/s", "bit", "bps"].iter().find_map(|unit| text.strip_suffix(unit))?;
+    cluster::config::parse_count(&count.replace(' ', "")).ok().map(|bits| bits.div_ceil(8))
 }
 
 fn millicores(text: &str) -> Result<u64, Flaw> {

@@ -62,7 +62,15 @@ pub(super) fn read(name: &str, text: &str, sources: Sources<'_>) -> Result<Workl
     if text.trim().is_empty() {
         return Err(format!("{name}: the file is empty; it needs at least `workload: {{ keys: 10M }}`"));
     }
-    file::parse(name, text, |tree| convert(name, tree, sources)).map_err(|error| error.to_string())
+    file::parse(name, text, |tree| convert(name, tree, sources)).map_err(|error| {
+        match text.lines().position(|line| line.split('#').next().is_some_and(|code| code.contains('\u{a0}'))) {
+            Some(index) => format!(
+                "{error}\n{name}:{}: this line has a no-break space; replace it with an ordinary one",
+                index + 1
+            ),
+            None => error.to_string(),
+        }
+    })
 }
 
 /// A map of the file, whose keys are taken out one by one.

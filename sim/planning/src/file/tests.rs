@@ -95,10 +95,19 @@ fn a_wrong_file_is_refused_with_its_line_and_cause() {
         ("workload: { keys: 5 }\nmachines: { costs: { poll: 1us } }", "costs need `cores`"),
         ("workload: { keys: 5 }\nmachines: { cores: 1, costs: { poll: 2s } }", "machines.costs.poll"),
         ("workload: { keys: 5 }\ncalibration: { costs: { pol: 1us } }", "did you mean 'poll'?"),
+        ("name:\u{a0}a\nworkload: { keys: 5 }", "w.yaml:1: this line has a no-break space"),
         ("\n", "it needs at least `workload"),
         ("workload: [5]", "expected a map"),
     ] {
         let error = parse(text).unwrap_err();
         assert!(error.contains(cause), "{text}: {error}");
+    }
+}
+
+#[test]
+fn a_link_may_be_given_in_bits() {
+    for link in ["2.5Gbit/s", "2500 Mbps", "312.5MB/s"] {
+        let file = parse(&format!("workload: {{ keys: 5 }}\nmachines: {{ link: {link} }}")).unwrap();
+        assert_eq!(file.lowest_limit(|machine| machine.link_bytes_per_second), Some(312_500_000), "{link}");
     }
 }

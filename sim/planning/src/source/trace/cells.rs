@@ -83,6 +83,11 @@ pub(super) fn bytes(text: &str, delimiter: u8) -> Result<Option<u64>, String> {
     if text.ends_with(|letter: char| letter.is_ascii_alphabetic()) {
         return engine::quantity::bytes(text).map(Some).map_err(|_| wrong());
     }
+    if text.contains(['e', 'E']) {
+        let number = text.replacen(',', ".", 1).parse::<f64>().ok();
+        let whole = number.filter(|number| *number >= 0.0 && number.fract() == 0.0);
+        return whole.map(|number| Some(number as u64)).ok_or_else(wrong);
+    }
     // Spreadsheets add `.0` and `.00`. Three digits after the point may be thousands.
     let point = if delimiter == b';' { ',' } else { '.' };
     let whole =

@@ -12,7 +12,8 @@ const SIZE: [&str; 7] = ["valuebytes", "valuesize", "valuesizebytes", "valueleng
 const TIME: [&str; 5] = ["timestamp", "time", "ts", "datetime", "at"];
 
 /// What may follow the name of the time, and its seconds.
-const TIME_UNITS: [(&[&str], f64); 4] = [
+const TIME_UNITS: [(&[&str], f64); 5] = [
+    (&["days"], 86_400.0),
     (&["s", "sec", "seconds"], 1.0),
     (&["ms", "millis", "milliseconds"], 1e-3),
     (&["us", "µs", "micros", "microseconds"], 1e-6),

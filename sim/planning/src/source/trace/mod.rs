@@ -30,6 +30,10 @@ const ROW_BYTES_MAX: u64 = 16 << 20;
 /// A note names a value that is this many times the mean.
 const UNEVEN_TIMES: f64 = 3.0;
 
+/// The years 2000 to 2099, as a spreadsheet saves a date that has lost its format.
+const SPREADSHEET_DAYS: RangeInclusive<f64> = 36_526.0..=73_050.0;
+const SPREADSHEET_SPAN_DAYS_MAX: f64 = 366.0;
+
 /// The sizes of values.
 #[derive(Default)]
 struct Sizes {
@@ -138,7 +142,7 @@ impl Tally {
         let keys = self.keys.len() as u64;
         let pairs = (operations * (operations - 1.0) / 2.0).max(1.0);
         let mut profile = Profile {
-            rate: self.seconds.map(|seconds| rate(operations, &seconds)).transpose()?,
+            rate: self.seconds.map(|seconds| rate(operations, &seconds, header)).transpose()?,
             keys,
             zipf_exponent: skew::exponent_for(keys, self.collisions as f64 / pairs),
             key_bytes: Some((self.key_bytes as f64 / operations).round() as u64),
@@ -179,10 +183,17 @@ impl Sizes {
     }
 }
 
-fn rate(operations: f64, seconds: &RangeInclusive<f64>) -> Result<u64, String> {
+fn rate(operations: f64, seconds: &RangeInclusive<f64>, header: &Header) -> Result<u64, String> {
     let span = seconds.end() - seconds.start();
     if span <= 0.0 {
         return Err("all operations have the same time, so the trace has no rate; remove that column".to_string());
+    }
+    let has_unit = header.time.is_some_and(|(_, unit)| unit.is_some());
+    if !has_unit && SPREADSHEET_DAYS.contains(seconds.start()) && span < SPREADSHEET_SPAN_DAYS_MAX {
+        return Err(format!(
+            "times such as {} may be seconds or a spreadsheet's dates; name the column `time_s` or `time_days`",
+            seconds.start()
+        ));
     }
     Ok((((operations - 1.0) / span).round() as u64).max(1))
 }

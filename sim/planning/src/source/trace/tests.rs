@@ -43,6 +43,8 @@ fn a_trace_reads_the_same_however_it_was_saved() {
         TRACE.replace(',', " , ").replace("put", "PUT").replace("value_bytes", "Value Size (bytes)"),
         format!("Exported on Monday, by \"ops\n\n{TRACE},,,\n# the end\n"),
         TRACE.replace("0.5,", "time,operation,key,value_bytes\n0.5,").replace("1000", "\"1,000.00\""),
+        TRACE.replace("2000", "2.000E+03"),
+        with_times("time_days", ["46095", "46095.000003", "46095.000006", "46095.000009", "46095.0000116"]),
         with_times("time_ms", ["0", "250", "500", "750", "1000"]),
         with_times("ts", ["1700000000000", "1700000000250", "1700000001000", "1700000000750", "1700000000500"]),
         with_times(
@@ -76,6 +78,7 @@ fn a_wrong_trace_is_refused_with_its_line_and_cause() {
         (TRACE.replace("operation", "what"), "no header"),
         ("op,key\n".to_string(), "no operations"),
         ("time,op,key\n1,get,a\n1,get,b\n".to_string(), "the same time"),
+        ("time,op,key\n46095.375,get,a\n46095.376,get,b\n".to_string(), "`time_s` or `time_days`"),
         ("o\0p\0".to_string(), "UTF-16"),
     ] {
         let error = profile(&text).unwrap_err();
