@@ -19,7 +19,11 @@ impl Report {
                 let [memtable, memory] = sizes.map(size_text);
                 settings += &format!("\nmemtable_bytes: {memtable}\nmemory_bytes: {memory}");
             }
-            ("Set this in each node's configuration, and restart the nodes one at a time:".to_string(), settings)
+            (
+                "Each node's configuration needs this. If that is a change, restart the nodes one at a time:"
+                    .to_string(),
+                settings,
+            )
         });
         Advice {
             title: format!("Compaction for {}", file.scenario.name),
@@ -64,7 +68,7 @@ impl Report {
             vec![
                 choice.compaction.clone(),
                 format!("{}/s", bytes(choice.bytes_per_second)),
-                rounded(choice.iops),
+                rounded(choice.iops.ceil()),
                 choice.utilisation.map_or("-".to_string(), percent),
                 bytes(choice.peak_bytes as f64),
                 if choice.misses.is_empty() { "nothing".to_string() } else { choice.misses.join(", ") },
@@ -153,7 +157,7 @@ fn needs(choice: &Choice) -> String {
     format!(
         "each node needs {}/s, {} IOPS and {} of space{busy}",
         bytes(choice.bytes_per_second),
-        rounded(choice.iops),
+        rounded(choice.iops.ceil()),
         bytes(choice.peak_bytes as f64)
     )
 }
