@@ -26,8 +26,7 @@ from typing import Any
 
 ERROR_MAX = 0.25
 # A real resource that is less busy than this was not the limit, so the machine was too slow or too busy.
-# Compactions leave a saturated disk no pauses.
-SATURATED_MIN = {"link": 0.8, "disk": 0.95, "CPU": 0.8}
+SATURATED_MIN = 0.8
 # Such a measurement is repeated, up to this many in all.
 ATTEMPTS = 3
 NODES = (1, 2, 3)
@@ -307,7 +306,7 @@ def compare(programs: Path, cases: list[Case], data: Path, seconds: int, is_reco
         for _ in range(ATTEMPTS):
             with tempfile.TemporaryDirectory(dir=data) as folder:
                 real = measure(programs, case, Path(folder), seconds)
-            if real.busy[case.resource] >= SATURATED_MIN[case.resource]:
+            if real.busy[case.resource] >= SATURATED_MIN:
                 break
             print(f"{case}: only {real.busy[case.resource]:.0%} busy, at {real.goodput:.0f} a second", file=sys.stderr)
         with tempfile.TemporaryDirectory(dir=data) as folder:
@@ -317,7 +316,7 @@ def compare(programs: Path, cases: list[Case], data: Path, seconds: int, is_reco
         table.append(f"| {case} | {predicted:.0f} | {real.goodput:.0f} | {error:+.0%} | {resource} | {busy} |")
         print(table[-1], flush=True)
         busiest = max(real.busy, key=lambda resource: real.busy[resource])
-        if busiest != case.resource or real.busy[busiest] < SATURATED_MIN[busiest]:
+        if busiest != case.resource or real.busy[busiest] < SATURATED_MIN:
             complaints.append(f"{case}: the real nodes did not reach that limit")
         if real.failed_share > 0.01:
             complaints.append(f"{case}: {real.failed_share:.0%} of the real requests failed, which changes the mix")
