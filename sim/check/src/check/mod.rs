@@ -4,6 +4,7 @@
 //! |---|---|---|---|
 //! | each key is a linearizable register | `linearizable/` | Herlihy & Wing 1990 | history |
 //! | each object of any database conforms to its model | `order/`, `models/` | Herlihy & Wing 1990; Wing & Gong 1993; Gibbons & Korach 1997; Henzinger et al. 2013; Lowe 2017; Porcupine | journal |
+//! | each object conforms to a user's own model | `custom.rs` | Wing & Gong 1993 | intervals, a step function |
 //! | no acknowledged write is lost | `lost_writes.rs` | Jepsen's set and register tests | history, final values |
 //! | no item added to a set is missing | `carts.rs` | Jepsen's set test; Dynamo's cart | history, final values |
 //! | items removed from a set stay removed | `removals.rs` | Dynamo's cart (DeCandia et al. 2007) | the same, and what writers had read |
@@ -37,6 +38,8 @@ pub mod carts;
 pub mod causality;
 pub mod cells;
 pub mod convergence;
+#[doc(hidden)]
+pub mod custom;
 pub mod cycles;
 #[doc(hidden)]
 pub mod describe;
