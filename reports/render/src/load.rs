@@ -2,6 +2,7 @@
 //! Only a run with machines, or with a check of its load, has one.
 
 use maud::{Markup, html};
+use serde::{Deserialize, Serialize};
 
 use crate::error::ReportError;
 use crate::numbers::count;
@@ -15,7 +16,7 @@ const METERS: [&str; 8] =
     ["messages", "bytes sent", "frames dropped", "bytes written", "bytes read", "syncs", "polls", "peak heap"];
 
 /// One period. The arrays are in the order of the names above, and a resource's figures are those of its busiest node.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct LoadPoint {
     pub seconds: f64,
     pub requests: [f64; 4],
@@ -23,7 +24,7 @@ pub struct LoadPoint {
     pub queue_millis: [f64; 3],
 }
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct LoadFacts {
     /// Names the saturated resource.
     pub summary: String,

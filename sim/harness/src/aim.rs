@@ -32,7 +32,7 @@ const CHAINS_MAX: u64 = 3;
 const DEPTH_MAX: usize = 3;
 
 /// A run with more events than this gets fewer replays, in proportion.
-const CHEAP_EVENTS: u64 = 8_000;
+pub(crate) const CHEAP_EVENTS: u64 = 8_000;
 
 /// The longest delay between a probe and its fault is 2 to this power, in microseconds.
 const DELAY_BITS: u64 = 17;

@@ -2,6 +2,7 @@
 //!
 //! The harness starts every call of a `System` or `Workload` through a [`Process`], so that the call finds its runtime.
 
+use std::any::Any;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -19,11 +20,12 @@ pub type Spawner = Arc<dyn Fn(Pin<Box<dyn Future<Output = ()> + Send>>) + Send +
 pub struct Executor {
     start: Option<fn(&Simulator, &NodeWorld) -> Spawner>,
     pub(crate) explain_panic: fn(&str) -> Option<&'static str>,
+    pub(crate) start_log: fn(bool) -> Option<Box<dyn Any>>,
 }
 
 impl Executor {
     /// The simulator's own. Tasks and timers come from the [`Host`](crate::Host).
-    pub const SIMULATOR: Self = Self { start: None, explain_panic: explain_missing_tokio };
+    pub const SIMULATOR: Self = Self { start: None, explain_panic: explain_missing_tokio, start_log: |_| None };
 
     /// `start` creates the runtime of a process. `explain_panic` has advice for a panic's message.
     #[doc(hidden)]
@@ -31,7 +33,13 @@ impl Executor {
         start: fn(&Simulator, &NodeWorld) -> Spawner,
         explain_panic: fn(&str) -> Option<&'static str>,
     ) -> Self {
-        Self { start: Some(start), explain_panic }
+        Self { start: Some(start), explain_panic, ..Self::SIMULATOR }
+    }
+
+    /// `start_log` is called at the beginning of each run, and told whether that is shown to the user. Its result is dropped at the end.
+    #[doc(hidden)]
+    pub const fn with_log(self, start_log: fn(bool) -> Option<Box<dyn Any>>) -> Self {
+        Self { start_log, ..self }
     }
 
     /// Starts the runtime of a process, and runs `work` on it. `None` if the process ends first.

@@ -1,10 +1,12 @@
 //! Generates a scenario from a seed (swarm testing: Groce et al. 2012).
 //!
-//! Each scenario has only a few of the allowed kinds of fault, so that they do not mask each other.
+//! Each scenario has only a few of the allowed kinds of fault, so that they do not mask each other. Half of the seeds give a short,
+//! dense run instead: few keys, simultaneous requests, and brief faults of any kind. It costs a fraction of a long one.
 
 use stormglass_runtime::FileOperation;
 use stormglass_world::Rng;
 
+use crate::aim::log_uniform;
 use crate::declared::Declared;
 use crate::fault::dice::{Dice, latency, one_of};
 use crate::fault::{self, Condition, Cue, Draw, Drawn, Event, Fault, FaultEntry, Power, Start};
@@ -16,6 +18,9 @@ const SECOND: u64 = 1_000_000;
 /// Usually a few faults, so that each has time to play out; sometimes a storm.
 const FAULT_COUNTS: [u64; 8] = [1, 2, 3, 3, 4, 6, 12, 25];
 
+const QUIET_MICROS: [u64; 4] = [SECOND, SECOND, 3 * SECOND, 15 * SECOND];
+const DENSE_QUIET_MICROS: [u64; 4] = [SECOND / 10, SECOND / 10, SECOND / 2, 2 * SECOND];
+
 /// The generator of the fault with this key; `None` if there is none that a user's system can have.
 pub(crate) fn generator(key: &str) -> Option<Drawn> {
     let Draw::By { kind, .. } = fault::all().find(|declared| declared.key == key)?.draw else { return None };
@@ -26,10 +31,21 @@ pub(crate) fn generator(key: &str) -> Option<Drawn> {
 
 /// Each declared fault must have a [`generator`].
 pub(crate) fn generate(seed: u64, declared: &Declared) -> Scenario {
-    let (mut scenario, rng) = (workload_and_faults(seed, declared), Rng::from_seed(seed));
+    let rng = Rng::from_seed(seed);
+    let is_dense = rng.fork("size").chance(1, 2);
+    let stream = &mut rng.fork("scenario");
+    let mut scenario = workload(seed, declared, stream);
+    if is_dense {
+        condense(&mut scenario, stream);
+    } else {
+        add_faults(&mut scenario, stream);
+    }
+    scenario.quiet_micros = one_of(&mut rng.fork("quiet"), if is_dense { &DENSE_QUIET_MICROS } else { &QUIET_MICROS });
     add_restart(&mut scenario, &mut rng.fork("restart"));
     add_crash_in_recovery(&mut scenario, &mut rng.fork("recovery"));
-    add_idle_period(&mut scenario, &mut rng.fork("idle"));
+    if !is_dense {
+        add_idle_period(&mut scenario, &mut rng.fork("idle"));
+    }
     add_actions(&mut scenario, &mut rng.fork("actions"));
     // Each setting has its own stream, so that declaring another changes none of them.
     let one_in = one_of(&mut rng.fork("settings"), &[1, 1, 2, 4]);
@@ -43,10 +59,9 @@ pub(crate) fn generate(seed: u64, declared: &Declared) -> Scenario {
     scenario
 }
 
-fn workload_and_faults(seed: u64, declared: &Declared) -> Scenario {
-    let (nodes, faults) = (&declared.nodes, declared.faults);
-    let rng = &mut Rng::from_seed(seed).fork("scenario");
-    let mut scenario = Scenario {
+fn workload(seed: u64, declared: &Declared, rng: &mut Rng) -> Scenario {
+    let nodes = &declared.nodes;
+    Scenario {
         name: format!("generated from seed {seed}"),
         seed,
         latency: latency(rng, &[100, 500, 500, 2_000, 10_000]),
@@ -60,13 +75,52 @@ fn workload_and_faults(seed: u64, declared: &Declared) -> Scenario {
         value_bytes: one_of(rng, &[(16, 100), (16, 100), (16, 4_000), (1_000, 100_000)]),
         nodes: rng.within(u64::from(*nodes.start())..u64::from(*nodes.end()) + 1) as u16,
         ..Scenario::calm(declared)
-    };
+    }
+}
+
+/// The clients that are hosts on the network.
+fn remote_clients(scenario: &Scenario) -> u32 {
+    if scenario.declared.has_remote_clients { scenario.clients } else { 0 }
+}
+
+fn possible_faults(scenario: &Scenario) -> Vec<&'static str> {
+    let has_network = scenario.nodes > 1 || remote_clients(scenario) > 0;
+    let can_occur =
+        |key: &&str| has_network || fault::all().any(|fault| fault.key == *key && !fault.is_of_the_network());
+    scenario.declared.faults.iter().copied().filter(can_occur).collect()
+}
+
+/// Makes it a run of a second or two, with faults of at most half a second.
+fn condense(scenario: &mut Scenario, rng: &mut Rng) {
+    let seconds = one_of(rng, &[1, 1, 2]);
+    scenario.duration_micros = seconds * SECOND;
+    scenario.operations_per_second = one_of(rng, &[60, 120, 200]) / seconds;
+    scenario.clients = rng.within(2..7) as u32;
+    scenario.keys = rng.within(1..5);
+    scenario.burst_micros = one_of(rng, &[0, 20_000, 100_000]);
+    scenario.timeout_micros = one_of(rng, &[SECOND / 4, SECOND]);
+    scenario.latency = latency(rng, &[100, 500, 1_000]);
+    scenario.sync_latency = latency(rng, &[100, 500, 1_000]);
     let nodes = scenario.node_ids();
-    let client_count = if declared.has_remote_clients { scenario.clients } else { 0 };
-    let can_occur = |key: &&str| {
-        nodes.len() > 1 || client_count > 0 || fault::all().any(|it| it.key == *key && !it.is_of_the_network())
-    };
-    let possible: Vec<&str> = faults.iter().copied().filter(can_occur).collect();
+    let client_count = remote_clients(scenario);
+    let possible = possible_faults(scenario);
+    for _ in 0..rng.within(2..9) {
+        let key =
+            if possible.contains(&"crash") && rng.chance(1, 4) { Some("crash") } else { rng.pick(&possible).copied() };
+        let Some(kind) = key.and_then(generator) else { return };
+        let mut fault =
+            draw_fault(kind, &mut Dice { nodes: &nodes, client_count, rng }, scenario.duration_micros, 4 * seconds);
+        if let Fault::Crash { down, .. } | Fault::RollingRestart { down, .. } = &mut fault.action {
+            *down = TimeRange::fixed(1_000 * log_uniform(8, rng));
+        }
+        try_to_add(scenario, fault);
+    }
+}
+
+fn add_faults(scenario: &mut Scenario, rng: &mut Rng) {
+    let nodes = scenario.node_ids();
+    let client_count = remote_clients(scenario);
+    let possible = possible_faults(scenario);
     // Crashes are the most common fault.
     let mut keys: Vec<&str> =
         possible.iter().copied().filter(|key| rng.chance(1, if *key == "crash" { 2 } else { 8 })).collect();
@@ -76,9 +130,8 @@ fn workload_and_faults(seed: u64, declared: &Declared) -> Scenario {
     for _ in 0..count {
         let Some(kind) = rng.pick(&kinds).copied() else { break };
         let fault = draw_fault(kind, &mut Dice { nodes: &nodes, client_count, rng }, scenario.duration_micros, count);
-        try_to_add(&mut scenario, fault);
+        try_to_add(scenario, fault);
     }
-    scenario
 }
 
 /// The fault may conflict with an earlier one, or need more nodes.
@@ -219,16 +272,21 @@ mod tests {
         const SETTINGS: &[crate::Setting] = &[crate::Setting::new("cache", &["64", "1"])];
         let faults = available.clone().leak();
         let plain = Declared { faults, settings: SETTINGS, actions: &["compact"], ..Declared::plain(1..=7) };
-        let mut extras = [false; 3];
+        let mut extras = [false; 4];
         let mut seen = BTreeSet::new();
         for seed in 0..300 {
             let scenario = generate(seed, &Declared { has_remote_clients: seed % 2 == 0, ..plain.clone() });
-            let drawn = [scenario.idle.is_some(), !scenario.settings.is_empty(), !scenario.actions.is_empty()];
-            extras = [0, 1, 2].map(|it| extras[it] || drawn[it]);
+            let drawn = [
+                scenario.idle.is_some(),
+                !scenario.settings.is_empty(),
+                !scenario.actions.is_empty(),
+                scenario.burst_micros > 0,
+            ];
+            extras = [0, 1, 2, 3].map(|it| extras[it] || drawn[it]);
             assert!(scenario.is_valid(), "{}", scenario.to_yaml());
             seen.extend(scenario.faults.iter().map(|fault| fault.action.declaration().key));
         }
         assert_eq!(seen, available.into_iter().collect());
-        assert_eq!(extras, [true; 3]);
+        assert_eq!(extras, [true; 4]);
     }
 }

@@ -14,6 +14,8 @@ use bytes::Bytes;
 use stormglass_runtime::{BlockingFile, Listener, NodeWorld, SimulatedTask, Simulator, Stream};
 use stormglass_world::{Clock, ClusterWorld, Instant, Network, NodeId, Peer, Rng, Tasks, World};
 
+use crate::panics::Panic;
+
 /// What all nodes of a run share.
 #[derive(Debug)]
 pub(crate) struct RunState {
@@ -47,6 +49,21 @@ pub(crate) enum ViolationKind {
     WrongReply,
     /// The nodes' states did not pass the workload's check after all faults had healed.
     NoConvergence,
+    /// The system asked for a real file, socket, thread or program.
+    NotSimulated {
+        rule: &'static str,
+    },
+    /// A signal ended the run's process.
+    Abort,
+    Exit,
+    Deadlock,
+    EndlessLoop,
+}
+
+impl Violation {
+    pub(crate) fn of_panic(panic: Panic, at_micros: u64) -> Self {
+        Self { at_micros, sentence: panic.to_string(), kind: ViolationKind::Panic { location: panic.location } }
+    }
 }
 
 impl ViolationKind {
@@ -59,6 +76,11 @@ impl ViolationKind {
             Self::NoRecovery => "no recovery",
             Self::WrongReply => "wrong reply",
             Self::NoConvergence => "no convergence",
+            Self::NotSimulated { .. } => "not simulated",
+            Self::Abort => "abort",
+            Self::Exit => "exit",
+            Self::Deadlock => "deadlock",
+            Self::EndlessLoop => "endless loop",
         }
     }
 }
@@ -93,6 +115,18 @@ pub fn setting<T: FromStr<Err: Display>>(name: &str) -> T {
         Ok(value) => value,
         Err(error) => panic!("the setting `{name}` has the value `{value}`: {error}"),
     }
+}
+
+/// The virtual time since the run began, which no clock fault changes. It is for checks and logs, and is zero outside a run.
+pub fn true_time() -> Duration {
+    let run = RUN.try_with(|run| run.borrow().upgrade()).ok().flatten();
+    Duration::from_micros(run.map_or(0, |run| run.simulator.now_micros()))
+}
+
+/// The true time and the calling task's node or client, such as `2.001500s n1`, for a line of a log.
+pub fn log_prefix() -> String {
+    let peer = NodeWorld::current().map_or("--".to_string(), |world| world.network().identity().to_string());
+    format!("{:.6}s {peer}", true_time().as_secs_f64())
 }
 
 /// One process of a node. Cheap to clone. After a crash its tasks are dropped, and its calls have no effect.

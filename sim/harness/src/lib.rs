@@ -9,6 +9,7 @@
 //! ```text
 //!   system, host   what you implement, and what a node is given        executor   what runs its tasks
 //!   declared       its constants, for the generator and for scenario files
+//!   isolation      a process and a watchdog for each run
 //!   scenario       a cluster, a workload and faults, in YAML            generate   seed ─▶ scenario
 //!   simulation     runs, checks, reports and the command line           campaign   many seeds, of anything
 //!
@@ -34,6 +35,7 @@ mod generate;
 mod host;
 #[doc(hidden)]
 pub mod inject;
+mod isolation;
 #[doc(hidden)]
 pub mod load;
 #[doc(hidden)]
@@ -56,7 +58,10 @@ pub use self::compat::Campaign;
 pub use self::executor::Executor;
 #[doc(hidden)]
 pub use self::executor::Spawner;
-pub use self::host::{Host, setting};
+pub use self::host::{Host, log_prefix, setting, true_time};
 pub use self::scenario::Scenario;
 pub use self::simulation::{CampaignResults, Cause, Limits, Run, Simulation};
-pub use self::system::{Error, FAULTS, Model, Operation, Reply, Request, Setting, System, Workload, always, sometimes};
+pub use self::system::{
+    Call, Custom, CustomWorkload, Draw, Error, FAULTS, Model, Operation, Reply, Request, Setting, System, Workload,
+    always, sometimes,
+};

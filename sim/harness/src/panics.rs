@@ -13,6 +13,8 @@ use std::cell::RefCell;
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Mutex, Once, PoisonError};
 
+use crate::isolation::Progress;
+
 const UNKNOWN_LOCATION: &str = "an unknown location";
 
 /// Starts the description of a panic; its location follows.
@@ -37,15 +39,36 @@ impl std::fmt::Display for Panic {
 pub struct PanicSlot(Arc<Mutex<Option<Panic>>>);
 
 thread_local! {
+    static PROGRESS: RefCell<Option<Progress>> = const { RefCell::new(None) };
     static WATCHED: RefCell<Option<PanicSlot>> = const { RefCell::new(None) };
 }
 
 impl PanicSlot {
     /// Records this thread's panics in the slot from now on.
     pub fn watch(self) {
+        Self::install();
+        WATCHED.set(Some(self));
+    }
+
+    /// The same, and tells the parent process of the first one before it unwinds.
+    pub(crate) fn watch_with(self, progress: Progress) {
+        self.watch();
+        PROGRESS.set(Some(progress));
+    }
+
+    /// Installs the process's hook, once.
+    pub(crate) fn install() {
         static INSTALLED: Once = Once::new();
         INSTALLED.call_once(install);
-        WATCHED.set(Some(self));
+    }
+
+    /// The result of `work` on this thread, or its panic.
+    pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
+        let slot = Self::default();
+        slot.clone().watch();
+        let result = panic::catch_unwind(panic::AssertUnwindSafe(work));
+        WATCHED.set(None);
+        result.map_err(|caught| slot.take(&*caught))
     }
 
     /// The recorded panic, or else the caught one, without its location.
@@ -63,9 +86,16 @@ fn install() {
         if let Some(slot) = &watched {
             slot.0.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(|| described(panic));
         }
+        let progress = PROGRESS.try_with(|progress| progress.borrow().clone()).ok().flatten();
+        if let Some(progress) = &progress {
+            progress.note_panic(&described(panic).to_string());
+            // A backtrace can take seconds.
+            progress.set_exempt(true);
+        }
         if watched.is_none() || std::env::var_os("RUST_BACKTRACE").is_some() {
             before(panic);
         }
+        progress.iter().for_each(|progress| progress.set_exempt(false));
     }));
 }
 

@@ -5,7 +5,7 @@
 //! cluster:  { nodes: 3 }
 //! network:  { latency: { median: 500us, p99: 5ms }, loss: 0%, duplicate: 0% }
 //! disk:     { latency: { median: 1ms, p99: 5ms } }                                # of a sync
-//! workload: { clients: 4, duration: 10s, rate: 100/s, timeout: 1s, keys: 4, value_bytes: 16..100, idle: 2s..8s }
+//! workload: { clients: 4, duration: 10s, rate: 100/s, timeout: 1s, keys: 4, value_bytes: 16..100, idle: 2s..8s, bursts: 0s, quiet: 0s }
 //! settings: { cache_bytes: 4096 }                                                 # System::SETTINGS
 //! actions:  [{ at: 3s, node: n1, do: compact }]                                   # System::ACTIONS
 //! faults:   [{ at: 2s, for: 1s, isolate: { node: any } }]                         # scenarios/FAULTS.md
@@ -56,6 +56,10 @@ pub struct Scenario {
     pub(crate) value_bytes: (u64, u64),
     /// When the clients send nothing.
     pub(crate) idle: Option<TimeRange>,
+    /// The period of the moments at which all clients send; 0 if they are independent.
+    pub(crate) burst_micros: u64,
+    /// The time without requests at the end of the recovery.
+    pub(crate) quiet_micros: u64,
     /// The settings that do not have their default.
     pub(crate) settings: BTreeMap<&'static str, &'static str>,
     pub(crate) actions: Vec<Action>,
@@ -123,6 +127,8 @@ struct RawWorkload {
     keys: Option<Text>,
     value_bytes: Option<Text>,
     idle: Option<Text>,
+    bursts: Option<Text>,
+    quiet: Option<Text>,
 }
 
 impl Scenario {
@@ -143,6 +149,8 @@ impl Scenario {
             keys: 4,
             value_bytes: (16, 100),
             idle: None,
+            burst_micros: 0,
+            quiet_micros: 0,
             settings: BTreeMap::new(),
             actions: Vec::new(),
             faults: Vec::new(),
@@ -191,6 +199,8 @@ impl Scenario {
             value_bytes: checker
                 .value(&workload.value_bytes, self.value_bytes, |text| units::size_range(text, 0, VALUE_BYTES_MAX)),
             idle: read_idle(&mut checker, &workload.idle),
+            burst_micros: checker.value(&workload.bursts, 0, units::time),
+            quiet_micros: checker.value(&workload.quiet, 0, units::time),
             settings: read_settings(&mut checker, raw.settings.iter().flatten(), &self.declared),
             actions: read_actions(&mut checker, raw.actions.as_deref().unwrap_or_default(), &self.declared),
             faults: checker.faults(raw.faults.as_deref().unwrap_or_default()),
@@ -246,6 +256,9 @@ impl Scenario {
         let (name, (least, most)) = (serde_json::json!(self.name), self.value_bytes);
         let faults: String = self.faults.iter().map(|fault| format!("\n  - {}", fault.to_yaml())).collect();
         let idle = self.idle.map(|idle| format!("\n  idle: {idle}")).unwrap_or_default();
+        let [bursts, quiet] = [("bursts", self.burst_micros), ("quiet", self.quiet_micros)].map(|(key, micros)| {
+            if micros == 0 { String::new() } else { format!("\n  {key}: {}", units::time_text(micros)) }
+        });
         let settings = self.settings.iter().map(|(name, value)| format!("\n  {name}: {}", serde_json::json!(value)));
         let actions = self.actions.iter().map(|Action { at_micros, node, name }| {
             format!("\n  - {{ at: {}, node: {node}, do: {name} }}", units::time_text(*at_micros))
@@ -259,7 +272,7 @@ impl Scenario {
             "name: {name}\nseed: {seed}\ncluster: {{ nodes: {nodes} }}\n\
              network: {{ {latency}, loss: {loss}, duplicate: {duplicate} }}\ndisk: {{ {sync_latency} }}\n\
              workload:\n  clients: {clients}\n  duration: {duration}\n  rate: {rate}/s\n  timeout: {timeout}\n  keys: {keys}\n  \
-             value_bytes: {least}..{most}{idle}{settings}{actions}\nfaults:{}{expect}\n{load}",
+             value_bytes: {least}..{most}{idle}{bursts}{quiet}{settings}{actions}\nfaults:{}{expect}\n{load}",
             if faults.is_empty() { " []" } else { &faults }
         )
     }

@@ -3,13 +3,21 @@
 //! Each run creates its own instance of both types, so their fields can hold what the nodes of one run share, such as the state of an invariant.
 //! See [`Host::unblocked`] before you record there what a file holds.
 
+mod adapter;
+mod custom;
+
 use std::fmt::Display;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use serde_json::Value;
 use stormglass_world::{NodeId, invariant, probe};
 
+pub use self::adapter::Custom;
+pub(crate) use self::adapter::{CustomModel, Entry, KeyVerdict};
+pub use self::custom::{Call, CustomWorkload, Draw};
 use crate::executor::Executor;
 use crate::host::Host;
 
@@ -80,6 +88,12 @@ pub trait System: Default + Send + Sync + 'static {
 
     /// The probes that some run of a campaign must hit; see [`sometimes`]. Otherwise the campaign is vacuous.
     const SOMETIMES: &'static [&'static str] = &[];
+
+    /// Whether each run has a process of its own. Without one, as for a debugger, runs share statics, and an abort or a hang ends them all.
+    const ISOLATED: bool = true;
+
+    /// The CPU time that a task may use without yielding. It may block its thread for a fifth of that.
+    const WATCHDOG: Duration = Duration::from_secs(10);
 
     /// Starts a node, at the beginning and after each crash. An error fails the run, unless a fault made one of its disk calls fail.
     fn start(&self, host: Host) -> impl Future<Output = Result<Self::Node, Error>> + Send;
@@ -172,9 +186,19 @@ pub trait Workload<S: System>: Default + Send + Sync + 'static {
     fn node_for(&self, _operation: &Operation) -> Option<NodeId> {
         None
     }
+
+    #[doc(hidden)]
+    fn custom_request(&self, _draw: &mut Draw<'_>, _is_final: bool) -> Request {
+        panic!("for a model of your own, implement CustomWorkload")
+    }
+
+    #[doc(hidden)]
+    fn custom_model(&self) -> Option<Arc<dyn CustomModel>> {
+        None
+    }
 }
 
-/// A sequential object.
+/// A sequential object. For any other, implement [`CustomWorkload`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Model {
@@ -188,16 +212,18 @@ pub enum Model {
     Set,
     /// `Dequeue` replies `Value`, which is `None` if the queue is empty; `Enqueue` replies `Done`.
     Queue,
+    #[doc(hidden)]
+    Custom,
 }
 
 /// One operation of a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
-pub struct Operation {
+pub struct Operation<R = Request> {
     /// The object, from 0.
     pub key: u64,
     /// What to do with it.
-    pub request: Request,
+    pub request: R,
     /// How large to make a stored value, for a system whose behaviour depends on sizes.
     pub value_bytes: usize,
     /// The client that sends it, from 0. The final reads come from one more.
@@ -225,6 +251,8 @@ pub enum Request {
     Enqueue(u64),
     /// Removes a queue's first value.
     Dequeue,
+    #[doc(hidden)]
+    Custom { row: usize },
 }
 
 /// The result of an operation; see [`Model`].

@@ -1,5 +1,8 @@
 //! Small systems with and without bugs: each model passes on a correct one, and each kind of failure is found, shrunk and saved.
 
+mod isolation;
+mod models;
+
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -23,6 +26,8 @@ const IS_SLOW: u8 = 8;
 const READS_GARBAGE: u8 = 9;
 const CANNOT_RESUME_A_CLEANUP: u8 = 10;
 const OVERRUNS_ITS_LIMIT: u8 = 11;
+const IS_READ_ONLY_AFTER_A_RESTART: u8 = 12;
+const FORGETS_AFTER_FIVE_SECONDS: u8 = 13;
 
 const KEYS_MAX: Limit<u64> = Limit::new("keys", 1_000, 1);
 
@@ -101,15 +106,20 @@ impl<const BUG: u8, const MODEL: usize> Workload<Lists<BUG>> for As<MODEL> {
     const MODEL: Model = MODELS[MODEL];
 
     async fn invoke(&self, node: &Node, Operation { key, request, .. }: Operation) -> Result<Reply, Error> {
-        static OUTSIDE: AtomicU64 = AtomicU64::new(0);
         if BUG == IS_RANDOM {
-            return Err(Error::not_applied(OUTSIDE.fetch_add(1, Ordering::Relaxed)));
+            return Err(Error::not_applied(std::fs::read_link("/proc/self")?.display()));
         }
         if BUG == HANGS_AFTER_A_RESTART && node.is_restarted {
             std::future::pending::<()>().await;
         }
         if BUG == OVERRUNS_ITS_LIMIT {
             invariant("keys fit", || if key < KEYS_MAX.get() { Ok(()) } else { Err(format!("key {key}")) });
+        }
+        if BUG == IS_READ_ONLY_AFTER_A_RESTART && node.is_restarted && request != Request::Read {
+            return Err(Error::not_applied("it is read-only"));
+        }
+        if BUG == FORGETS_AFTER_FIVE_SECONDS && stormglass_harness::true_time().as_secs() >= 5 {
+            return Ok(Reply::Value(None));
         }
         if BUG == IS_SLOW {
             Host::current().expect("it runs on a node").sleep(Duration::from_secs(3)).await;
@@ -169,6 +179,15 @@ fn a_panic_a_failed_start_and_a_hang_each_fail_the_run() {
     let runs =
         [verdict::<PANICS_AT_A_RESTART, 0>, verdict::<REFUSES_TO_RESTART, 0>, verdict::<HANGS_AFTER_A_RESTART, 0>];
     assert_eq!(runs.map(|run| run()), ["panic", "start", "no recovery"].map(|kind| (Verdict::Fails, kind.to_string())));
+}
+
+#[test]
+fn a_change_must_succeed_before_the_quiet_period_and_last_through_it() {
+    let quiet = CRASHES.replace("keys: 2", "keys: 2, quiet: 10s");
+    assert_eq!(verdict_of::<CORRECT, 0>(&quiet).0, Verdict::Holds);
+    assert_eq!(verdict_of::<IS_READ_ONLY_AFTER_A_RESTART, 0>(&quiet).1, "no recovery");
+    assert_eq!(verdict_of::<FORGETS_AFTER_FIVE_SECONDS, 0>(&quiet).1, "not linearizable");
+    assert_eq!(verdict::<FORGETS_AFTER_FIVE_SECONDS, 0>().0, Verdict::Holds);
 }
 
 #[test]
@@ -324,7 +343,7 @@ impl System for Gossip {
     type Node = (Host, Arc<AtomicU64>);
     const FAULTS: &[&str] = &["isolate", "rolling_restart"];
     const SETTINGS: &[Setting] = &[Setting::new("repeats", &["true", "false"])];
-    const ACTIONS: &[&str] = &["assert_empty"];
+    const ACTIONS: &[&str] = &["assert_empty", "refuse"];
     const SOMETIMES: &[&str] = &["a node stops", "a node stops with the largest value"];
 
     async fn start(&self, host: Host) -> Result<Self::Node, Error> {
@@ -344,7 +363,10 @@ impl System for Gossip {
         Ok(node)
     }
 
-    async fn act(&self, (_, highest): &Self::Node, _: &str) -> Result<(), Error> {
+    async fn act(&self, (_, highest): &Self::Node, action: &str) -> Result<(), Error> {
+        if action == "refuse" {
+            return Err("never".into());
+        }
         always("the node is empty", highest.load(Ordering::Relaxed) == 0);
         Ok(())
     }
@@ -400,6 +422,8 @@ fn an_action_runs_at_its_time_and_no_client_sends_while_idle() {
 fn a_campaign_shuts_nodes_down_and_names_the_condition_that_never_held() {
     let results = Simulation::<Gossip>::fuzz(&Limits::seeds(1..=30));
     assert_eq!(results.never_hit, ["a node stops with the largest value"]);
+    let actions: Vec<_> = results.uncovered.iter().filter(|phrase| phrase.contains("action")).collect();
+    assert_eq!(actions, ["the action `refuse`, which never succeeded"]);
 }
 
 /// Connects to a port on which nothing listens.

@@ -33,6 +33,24 @@ pub(super) fn world_of(process: ProcessIndex) -> Option<NodeWorld> {
     WORLDS.with_borrow(|worlds| worlds.get(process.0 as usize).cloned())
 }
 
+/// The clocks of the calling task's machine, or else true time. An allocator may ask at any moment, so this never panics.
+#[cfg(feature = "interpose")]
+pub(super) fn clocks() -> (stormglass_world::Instant, stormglass_world::WallTime) {
+    let true_time = |micros| {
+        let wall = stormglass_world::WallTime { micros: super::clock::WALL_ZERO_MICROS + micros };
+        (stormglass_world::Instant::from_micros(micros), wall)
+    };
+    let read = |worlds: &RefCell<Vec<NodeWorld>>| {
+        let worlds = worlds.try_borrow().ok()?;
+        let identity = worlds.get(running().map_or(0, |process| process.0 as usize))?.identity();
+        let state = (!identity.shared.is_locked()).then(|| identity.shared.lock())?;
+        let micros = state.now_micros();
+        let clock = &state.seat(identity.seat).clock;
+        Some(if running().is_some() { (clock.now(micros), clock.wall(micros)) } else { true_time(micros) })
+    };
+    WORLDS.try_with(read).ok().flatten().unwrap_or_else(|| true_time(0))
+}
+
 pub(super) fn register(process: ProcessIndex, world: &NodeWorld) {
     WORLDS.with_borrow_mut(|worlds| {
         assert_eq!(worlds.len(), process.0 as usize, "every process is registered when it starts");
@@ -46,6 +64,7 @@ pub(super) struct Registry;
 impl Drop for Registry {
     fn drop(&mut self) {
         super::heap::end();
+        super::escapes::listen(None);
         drop(WORLDS.take());
     }
 }

@@ -15,12 +15,13 @@
 use std::cell::RefMut;
 use std::collections::{BTreeMap, VecDeque};
 use std::future::Future;
+use std::ops::ControlFlow;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 
-use stormglass_world::Rng;
+use stormglass_world::{Peer, Rng};
 
 use super::confined::Confined;
 use super::heartbeat::Heartbeat;
@@ -81,6 +82,9 @@ struct Owned {
     busy_micros: u64,
 }
 
+/// See `Simulator::before_each_poll`.
+pub(super) type PollHook = Box<dyn FnMut(u64, Option<Peer>) -> ControlFlow<()> + Send>;
+
 /// A slot of the task table; `None` if free.
 type Existing = Option<(Owner, Waker)>;
 
@@ -99,6 +103,7 @@ struct Inner {
     free: Vec<usize>,
     /// Woken when any owner's last task is dropped.
     gone_waiters: Vec<Waker>,
+    hook: Option<PollHook>,
 }
 
 impl Inner {
@@ -154,6 +159,10 @@ impl TaskTable {
             if is_paused { Vec::new() } else { inner.release(process.into()) }
         };
         held.into_iter().for_each(Runnable::schedule);
+    }
+
+    pub(super) fn set_hook(&self, hook: PollHook) {
+        self.lock().hook = Some(hook);
     }
 
     /// From now on, polls are charged to their machines.
@@ -333,6 +342,7 @@ fn run_until_ready(shared: &Arc<Shared>, mut order: Rng, poll_main: &mut dyn FnM
     let mut polls = 0;
     let mut moment_micros = 0;
     let polls_max = shared.lock().limit_polls;
+    let mut hook = shared.tasks.lock().hook.take();
     loop {
         for _ in 0..POLLS_OF_A_MOMENT_MOST {
             heartbeat.beat();
@@ -341,7 +351,11 @@ fn run_until_ready(shared: &Arc<Shared>, mut order: Rng, poll_main: &mut dyn FnM
                 polls <= polls_max,
                 "the run spins: {polls_max} polls without time advancing, at {moment_micros} us"
             );
-            match shared.tasks.next(&mut order, moment_micros) {
+            let mut next = shared.tasks.next(&mut order, moment_micros);
+            if let Some(hook) = &mut hook {
+                next = next.map(|next| announce(shared, hook, next));
+            }
+            match next {
                 None => break,
                 Some(Next::Drop(task)) => drop(entered(task)),
                 Some(Next::Poll(task)) => _ = entered(task).run(),
@@ -376,6 +390,24 @@ fn run_until_ready(shared: &Arc<Shared>, mut order: Rng, poll_main: &mut dyn FnM
         }
         wakers.drain(..).for_each(Waker::wake);
     }
+}
+
+/// Calls the hook, and unwinds if that ends the run.
+#[inline(never)]
+fn announce(shared: &Shared, hook: &mut PollHook, next: Next) -> Next {
+    let process = match &next {
+        Next::Main => None,
+        Next::Poll(task) | Next::Charge(task) | Next::Drop(task) => task.metadata().owner.0.checked_sub(1),
+    };
+    let state = shared.lock();
+    let flow = hook(state.now_micros(), process.map(|process| state.seat(state.processes[process].seat).peer));
+    drop(state);
+    if flow.is_break() {
+        // Its destructors may be what the hook wants to avoid.
+        std::mem::forget(next);
+        std::panic::resume_unwind(Box::new("the run was stopped"));
+    }
+    next
 }
 
 /// Makes the task's process the current one.

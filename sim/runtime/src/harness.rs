@@ -12,6 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::future::Future;
+use std::ops::ControlFlow;
 use std::sync::{Arc, OnceLock};
 
 use stormglass_world::{Buggify, Rng};
@@ -121,6 +122,13 @@ impl Simulator {
     #[doc(hidden)]
     pub fn limit_polls(&self, polls: u64) {
         self.shared.lock().limit_polls = polls;
+    }
+
+    /// Tells `hook` the time and the owner of each task that is about to run. If it breaks, the run unwinds instead. Call it before the
+    /// body returns its future.
+    #[doc(hidden)]
+    pub fn before_each_poll(&self, hook: impl FnMut(u64, Option<Peer>) -> ControlFlow<()> + Send + 'static) {
+        self.shared.tasks.set_hook(Box::new(hook));
     }
 
     /// Says how frames are interpreted. Call it before any process starts.

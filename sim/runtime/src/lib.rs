@@ -25,6 +25,8 @@ mod confined;
 mod counters;
 mod current;
 mod disk;
+#[doc(hidden)]
+pub mod escapes;
 mod events;
 mod executor;
 mod frames;
@@ -32,6 +34,8 @@ mod harness;
 mod heap;
 #[doc(hidden)]
 pub mod heartbeat;
+#[cfg(feature = "interpose")]
+mod interpose;
 mod latency;
 mod machine;
 mod messages;

@@ -93,6 +93,14 @@ impl NodeWorld {
         }
     }
 
+    /// The true time at which this machine's monotonic clock will have advanced by `duration`, at its present rate.
+    #[doc(hidden)]
+    pub fn due_micros(&self, duration: std::time::Duration) -> Option<u64> {
+        let state = self.identity().shared.lock();
+        let clock = &state.seat(self.identity().seat).clock;
+        clock.due_micros(clock.now(state.now_micros()) + duration)
+    }
+
     /// Waits until all tasks of the machine's earlier processes have been dropped.
     async fn predecessors_gone(&self) {
         let Identity { shared, seat, process, .. } = &*self.sides.identity;
@@ -194,7 +202,11 @@ impl SimulatedNode {
     pub fn power_loss(&self, survival: Survival) -> PowerLoss {
         let mut state = self.shared.lock();
         let ended = state.end_process(self.seat, &self.shared.tasks);
+        for process in state.processes.iter_mut().filter(|process| process.seat == self.seat) {
+            process.has_lost_power = true;
+        }
         let seat = state.seat_mut(self.seat);
+        seat.is_off = true;
         let mut found = seat.files.power_loss(survival);
         seat.positional.power_loss(survival, &mut seat.files.rng, &mut found);
         let peer = seat.peer;

@@ -8,9 +8,14 @@
 //! The repository's `.cargo/config.toml` sets the flag, so everything built in the checkout runs under madsim. Elsewhere it takes the
 //! flag and the feature `madsim`. Programs built without them produce the same traces, because the simulator itself supplies tasks,
 //! time, disk, network and entropy.
+//!
+//! The feature `interpose` takes madsim's place, and needs no flag. Both define the same C functions, so madsim is then not linked.
+
+#[cfg(feature = "interpose")]
+pub(super) use super::interpose::above;
 
 /// Runs `body` inside madsim's runtime.
-#[cfg(all(madsim, any(feature = "madsim", stormglass_checkout)))]
+#[cfg(all(not(feature = "interpose"), madsim, any(feature = "madsim", stormglass_checkout)))]
 #[inline(never)]
 pub(super) fn above(seed: u64, body: &mut dyn FnMut()) {
     use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -22,7 +27,7 @@ pub(super) fn above(seed: u64, body: &mut dyn FnMut()) {
 }
 
 /// Runs `body` without madsim.
-#[cfg(not(all(madsim, any(feature = "madsim", stormglass_checkout))))]
+#[cfg(not(any(feature = "interpose", all(madsim, any(feature = "madsim", stormglass_checkout)))))]
 pub(super) fn above(_seed: u64, body: &mut dyn FnMut()) {
     body();
 }

@@ -61,6 +61,8 @@ pub(super) struct Seat {
     pub(super) counters: SeatCounters,
     /// The process that runs here now.
     pub(super) process: Option<ProcessIndex>,
+    /// It has lost power, and has not been started since.
+    pub(super) is_off: bool,
     /// How many processes were started here.
     pub(super) starts: u64,
     /// Where it listens. Without an address, it gets every frame for its identity.
@@ -72,6 +74,8 @@ pub(super) struct Seat {
 pub(super) struct Process {
     pub(super) seat: SeatIndex,
     pub(super) alive: bool,
+    /// Its machine has lost power, so no kernel closes its streams.
+    pub(super) has_lost_power: bool,
     pub(super) inbox: VecDeque<(Peer, Bytes)>,
     pub(super) receiver: Option<Waker>,
     pub(super) frames: Frames,
@@ -200,6 +204,7 @@ impl State {
             files,
             positional: PositionalFiles::default(),
             machine: None,
+            is_off: false,
             buggify: false,
             counters: SeatCounters::default(),
             process: None,
@@ -215,6 +220,7 @@ impl State {
         self.processes.push(Process {
             seat,
             alive: true,
+            has_lost_power: false,
             inbox: VecDeque::new(),
             receiver: None,
             frames: Frames::default(),
@@ -224,6 +230,7 @@ impl State {
         let place = self.seat_mut(seat);
         assert!(place.process.is_none(), "{} was started while already running", place.peer);
         place.process = Some(index);
+        place.is_off = false;
         place.starts += 1;
         let (peer, starts) = (place.peer, place.starts);
         self.counters.starts += 1;

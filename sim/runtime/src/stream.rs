@@ -4,81 +4,44 @@
 //!   write ─▶ unsent ─▶ a segment crosses the link; if it is lost, again after 200 ms, 400 ms, ... ─▶ readable ─▶ read
 //! ```
 //!
-//! Segments meet the same latency, loss, partitions and rules as frames, and arrive in order. A stream is reset when a segment has been
-//! lost for 15 seconds, or up to two seconds after either process has crashed. Unsent bytes are lost with their process. Each direction
-//! has one segment in flight, and buffers 256 KiB.
+//! Segments meet the same latency, loss, partitions and rules as frames, and arrive in order. Unsent bytes are lost with their process.
+//! Each direction has one segment in flight, and buffers 256 KiB.
+//!
+//! | event | the other end |
+//! |---|---|
+//! | a close | reads the end of the stream; or a reset, if bytes were left unread |
+//! | a killed process | reads either |
+//! | a power loss, or a timeout after 15 s of loss | learns nothing until it sends something |
+
+mod kernel;
+mod pipe;
 
 use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::task::{Context, Poll, Waker};
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker, ready};
+use std::time::Duration;
 
-use bytes::{Buf as _, Bytes, BytesMut};
+use bytes::{Buf as _, Bytes};
 use stormglass_world::{NodeId, Peer};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::sync::Notify;
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
-use super::events::Wait;
+use self::kernel::{Kernel, deliver};
+use self::pipe::{BUFFER_BYTES, Pipe};
 use super::executor::Owner;
 use super::node::NodeWorld;
 use super::state::Identity;
 use super::tasks::SimulatedTask;
 
-const BUFFER_BYTES: usize = 256 << 10;
-const RETRANSMIT_MICROS: u64 = 200_000;
-const RETRANSMIT_MICROS_MAX: u64 = 1_600_000;
-const TIMEOUT_MICROS: u64 = 15_000_000;
-const RESET_MICROS_MAX: u64 = 2_000_000;
-
-/// One direction of a stream.
-#[derive(Debug, Default)]
-struct Pipe {
-    state: Mutex<PipeState>,
-    has_work: Notify,
-}
-
-#[derive(Debug, Default)]
-struct PipeState {
-    unsent: BytesMut,
-    readable: BytesMut,
-    /// Bytes written and not read yet.
-    buffered: usize,
-    is_shut_down: bool,
-    /// The end of the stream has arrived.
-    has_ended: bool,
-    is_reset: bool,
-    /// The reader is gone, and the writer has learnt it.
-    is_unread: bool,
-    waiters: [Option<Waker>; 2],
-}
-
-const READER: usize = 0;
-const WRITER: usize = 1;
-
-impl Pipe {
-    fn lock(&self) -> MutexGuard<'_, PipeState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Changes the state, and wakes both ends.
-    fn change(&self, change: impl FnOnce(&mut PipeState)) {
-        let mut state = self.lock();
-        change(&mut state);
-        let waiters = std::mem::take(&mut state.waiters);
-        drop(state);
-        waiters.into_iter().flatten().for_each(Waker::wake);
-    }
-}
-
 /// One end of a connection. Dropping it closes the connection after the bytes written so far.
 #[derive(Debug)]
 pub struct Stream {
     peer: Peer,
+    origin: Option<SocketAddr>,
     incoming: Arc<Pipe>,
     outgoing: Arc<Pipe>,
-    /// Tells the task that sends `outgoing` that the reader of `incoming` was dropped.
-    dropped: Arc<Notify>,
 }
 
 /// Accepts the streams to one port of a node.
@@ -93,7 +56,7 @@ impl Listener {
 
     /// The next connection, if there is one.
     pub fn poll_accept(&mut self, context: &mut Context<'_>) -> Poll<Stream> {
-        std::task::ready!(self.0.poll_recv(context)).map_or(Poll::Pending, Poll::Ready)
+        ready!(self.0.poll_recv(context)).map_or(Poll::Pending, Poll::Ready)
     }
 }
 
@@ -112,7 +75,16 @@ impl NodeWorld {
 
     /// Connects to a port of a node, which takes a round trip.
     pub async fn connect(&self, node: NodeId, port: u16) -> io::Result<Stream> {
+        self.connect_from(None, node, port).await
+    }
+
+    /// The same, from an address that both ends can read.
+    #[doc(hidden)]
+    pub async fn connect_from(&self, origin: Option<SocketAddr>, node: NodeId, port: u16) -> io::Result<Stream> {
         let (own, to) = (self.identity(), Peer::Node(node));
+        if !own.shared.lock().is_alive(own.process) {
+            return Err(ErrorKind::ConnectionAborted.into());
+        }
         deliver(own, to, &Bytes::new()).await?;
         let listening = {
             let state = own.shared.lock();
@@ -123,81 +95,58 @@ impl NodeWorld {
         let (process, listener) = listening.ok_or(ErrorKind::ConnectionRefused)?;
         let other = super::current::world_of(process).ok_or(ErrorKind::ConnectionRefused)?;
         let (there, back) = (Arc::new(Pipe::default()), Arc::new(Pipe::default()));
-        let stream = Stream::open(own, to, back.clone(), there.clone());
-        let accepted = Stream::open(other.identity(), own.peer, there, back);
+        let stream = Stream::open(own, to, origin, back.clone(), there.clone());
+        let accepted = Stream::open(other.identity(), own.peer, origin, there, back);
         listener.send(accepted).map_err(|_| ErrorKind::ConnectionRefused)?;
-        deliver(other.identity(), own.peer, &Bytes::new()).await?;
+        deliver(other.identity(), own.peer, &Bytes::new()).await.map_err(|_| ErrorKind::TimedOut)?;
         Ok(stream)
     }
 }
 
-async fn sleep(sender: &Identity, micros: u64) {
-    let until = sender.shared.lock().now_micros().saturating_add(micros);
-    Wait::until(&sender.shared, None, until).await;
-}
-
-/// Waits until a segment has arrived.
-async fn deliver(sender: &Identity, to: Peer, segment: &Bytes) -> io::Result<()> {
-    let (mut waited, mut pause) = (0, RETRANSMIT_MICROS);
-    let blocked_micros = {
-        let state = sender.shared.lock();
-        state.seat(sender.seat).positional.busy_until_micros.saturating_sub(state.now_micros())
-    };
-    sleep(sender, blocked_micros).await;
-    while waited < TIMEOUT_MICROS {
-        let sent = {
-            let mut state = sender.shared.lock();
-            state.is_alive(sender.process).then(|| state.transmit(sender, to, segment))
-        };
-        if let Some(latency_micros) = sent.ok_or(ErrorKind::ConnectionReset)? {
-            sleep(sender, latency_micros).await;
-            return Ok(());
-        }
-        sleep(sender, pause).await;
-        (waited, pause) = (waited + pause, RETRANSMIT_MICROS_MAX.min(2 * pause));
-    }
-    Err(ErrorKind::TimedOut.into())
-}
-
-/// Sends everything that is written to `outgoing`, and then its end.
-async fn send(sender: &Identity, to: Peer, outgoing: &Pipe) -> io::Result<()> {
-    loop {
-        let (segment, is_last) = {
-            let mut pipe = outgoing.lock();
-            (pipe.unsent.split().freeze(), pipe.is_shut_down)
-        };
-        if segment.is_empty() && !is_last {
-            outgoing.has_work.notified().await;
-            continue;
-        }
-        deliver(sender, to, &segment).await?;
-        outgoing.change(|pipe| {
-            pipe.readable.extend_from_slice(&segment);
-            pipe.has_ended = is_last;
-        });
-        if is_last {
-            return Ok(());
-        }
-    }
-}
-
 impl Stream {
-    /// The kernel's part runs on no machine, because it outlives a paused or crashed process.
-    fn open(own: &Arc<Identity>, peer: Peer, incoming: Arc<Pipe>, outgoing: Arc<Pipe>) -> Self {
-        let dropped = Arc::new(Notify::new());
-        let stream = Self { peer, incoming: incoming.clone(), outgoing: outgoing.clone(), dropped: dropped.clone() };
-        let sender = own.clone();
-        drop(SimulatedTask::spawn(&own.shared, Owner::HARNESS, async move {
-            let Err(error) = send(&sender, peer, &outgoing).await else {
-                dropped.notified().await;
-                return incoming.change(|pipe| pipe.is_unread = true);
-            };
-            if error.kind() == ErrorKind::ConnectionReset {
-                sleep(&sender, sender.rng.fork("reset").below(RESET_MICROS_MAX)).await;
+    fn open(
+        own: &Arc<Identity>,
+        peer: Peer,
+        origin: Option<SocketAddr>,
+        incoming: Arc<Pipe>,
+        outgoing: Arc<Pipe>,
+    ) -> Self {
+        let kernel = Kernel { own: own.clone(), peer, incoming: incoming.clone(), outgoing: outgoing.clone() };
+        drop(SimulatedTask::spawn(&own.shared, Owner::HARNESS, kernel.run()));
+        Self { peer, origin, incoming, outgoing }
+    }
+
+    /// The address of the end that connected, if it gave one.
+    #[doc(hidden)]
+    pub fn origin(&self) -> Option<SocketAddr> {
+        self.origin
+    }
+
+    /// Probes the peer whenever nothing was sent for `idle`, so that a half-open connection fails. That is from a second to a day.
+    pub fn set_keepalive(&self, idle: Option<Duration>) {
+        self.outgoing.lock().keepalive_micros =
+            idle.map(|idle| idle.as_micros().clamp(1_000_000, 86_400_000_000) as u64);
+        self.outgoing.has_work.notify_one();
+    }
+
+    /// Shows `take` what has arrived, which is nothing at the end of the stream, and removes as many bytes as it returns.
+    #[doc(hidden)]
+    pub fn poll_take(&self, context: &mut Context<'_>, take: impl FnOnce(&[u8]) -> usize) -> Poll<io::Result<()>> {
+        let mut pipe = self.incoming.lock();
+        if pipe.readable.is_empty() && !pipe.has_ended {
+            if let Some(kind) = pipe.read_error() {
+                return Poll::Ready(Err(kind.into()));
             }
-            [incoming, outgoing].iter().for_each(|pipe| pipe.change(|pipe| pipe.is_reset = true));
-        }));
-        stream
+            pipe.reader = Some(context.waker().clone());
+            return Poll::Pending;
+        }
+        let length = take(&pipe.readable);
+        pipe.readable.advance(length);
+        pipe.buffered -= length;
+        let writer = pipe.writer.take();
+        drop(pipe);
+        writer.into_iter().for_each(Waker::wake);
+        Poll::Ready(Ok(()))
     }
 
     /// Who is at the other end.
@@ -213,41 +162,33 @@ impl Stream {
 
 impl Drop for Stream {
     fn drop(&mut self) {
+        let mut incoming = self.incoming.lock();
+        incoming.is_closed = true;
+        incoming.is_closed_early = !incoming.readable.is_empty();
+        drop(incoming);
         self.shut_down();
-        self.dropped.notify_one();
     }
 }
 
 impl AsyncRead for Stream {
     fn poll_read(self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let mut pipe = self.incoming.lock();
-        if pipe.readable.is_empty() && !pipe.has_ended {
-            if pipe.is_reset {
-                return Poll::Ready(Err(ErrorKind::ConnectionReset.into()));
-            }
-            pipe.waiters[READER] = Some(context.waker().clone());
-            return Poll::Pending;
-        }
-        let length = pipe.readable.len().min(buffer.remaining());
-        buffer.put_slice(&pipe.readable[..length]);
-        pipe.readable.advance(length);
-        pipe.buffered -= length;
-        let writer = pipe.waiters[WRITER].take();
-        drop(pipe);
-        writer.into_iter().for_each(Waker::wake);
-        Poll::Ready(Ok(()))
+        self.poll_take(context, |arrived| {
+            let length = arrived.len().min(buffer.remaining());
+            buffer.put_slice(&arrived[..length]);
+            length
+        })
     }
 }
 
 impl AsyncWrite for Stream {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let mut pipe = self.outgoing.lock();
-        if pipe.is_reset || pipe.is_shut_down || pipe.is_unread {
+        if pipe.is_broken || pipe.is_shut_down {
             return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
         }
         let length = bytes.len().min(BUFFER_BYTES - pipe.buffered);
         if length == 0 && !bytes.is_empty() {
-            pipe.waiters[WRITER] = Some(context.waker().clone());
+            pipe.writer = Some(context.waker().clone());
             return Poll::Pending;
         }
         pipe.unsent.extend_from_slice(&bytes[..length]);

@@ -1,13 +1,12 @@
 //! Drives one tokio runtime for each simulated process, as a task of that process.
 //!
 //! ```text
-//!   set libc's clock to the virtual time ─▶ tick tokio ─▶ more work? ─ no ─▶ wait for a wake-up or for tokio's next timer
+//!   run the ready tasks ─▶ more work? ─ no ─▶ wait for a wake-up or for tokio's next timer
 //! ```
 //!
-//! tokio reads the ordinary clock, which madsim intercepts. Nothing polls while the process is idle. A pause or a crash of the process
+//! tokio reads the ordinary clock, which is its machine's. Nothing polls while the process is idle. A pause or a crash of the process
 //! stops or drops this task, and with it every tokio task.
 
-use std::cell::Cell;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
@@ -18,13 +17,13 @@ use fragile::Fragile;
 use stormglass_harness::runtime::{NodeWorld, Simulator};
 use stormglass_harness::world::{Tasks as _, World as _};
 use stormglass_harness::{Executor, Spawner};
-use tokio::runtime::event_loop::LocalEventLoop;
-use tokio::runtime::{Builder, LocalOptions, RngSeed, UnhandledPanic};
+use tokio::runtime::{Builder, RngSeed, UnhandledPanic};
 
 use crate::current::{Process, locked};
+use crate::scheduler::Scheduler;
 
 /// The value of `System::EXECUTOR` that gives each process a tokio runtime.
-pub const EXECUTOR: Executor = Executor::new(start, explain_panic);
+pub const EXECUTOR: Executor = Executor::new(start, explain_panic).with_log(crate::log::start);
 
 /// Tasks that are polled before other processes get a turn.
 const TASKS_A_TICK: usize = 64;
@@ -33,35 +32,22 @@ const TASKS_A_TICK: usize = 64;
 const BUSY_TICKS_MAX: u32 = 100;
 const BUSY_MICROS: u64 = 1_000;
 
-thread_local! {
-    /// The virtual time that libc's clock shows. A run has its own thread.
-    static SHOWN_MICROS: Cell<u64> = const { Cell::new(0) };
-}
-
-fn show_time(micros: u64) {
-    let shown = SHOWN_MICROS.replace(micros);
-    if micros > shown {
-        madsim::time::advance(Duration::from_micros(micros - shown));
-    }
-}
-
 fn start(simulator: &Simulator, world: &NodeWorld) -> Spawner {
-    show_time(simulator.now_micros());
     let waker = Arc::<Mutex<Option<Waker>>>::default();
     let woken = waker.clone();
-    let event_loop = Builder::new_current_thread()
+    let mut builder = Builder::new_current_thread();
+    builder
         .enable_time()
         .rng_seed(RngSeed::from_bytes(&world.rng("tokio").next_u64().to_le_bytes()))
         .unhandled_panic(UnhandledPanic::ShutdownRuntime)
         // It is called before a thread for blocking work is started, by the task that asks for one.
         .thread_name_fn(|| panic!("{NO_THREADS}"))
-        .on_work_available(move || locked(&woken).take().into_iter().for_each(Waker::wake))
-        .build_local_event_loop(LocalOptions::default())
-        .expect("a runtime without I/O needs no resources");
-    let handle = event_loop.handle().clone();
+        .on_work_available(move || locked(&woken).take().into_iter().for_each(Waker::wake));
+    let scheduler = Scheduler::new(&mut builder, &mut simulator.rng("scheduling"), world.rng("scheduling"));
+    let handle = scheduler.event_loop.handle().clone();
     let (simulator, process) = (simulator.clone(), Process::new(world.clone()));
     let mut driver =
-        Driver { event_loop: Some(Fragile::new(event_loop)), simulator, process, waker, timer: None, busy: 0 };
+        Driver { scheduler: Some(Fragile::new(scheduler)), simulator, process, waker, timer: None, busy: 0 };
     drop(world.tasks().spawn("tokio", poll_fn(move |context| driver.poll(context))));
     Arc::new(move |task| drop(handle.spawn(task)))
 }
@@ -71,12 +57,10 @@ const NO_THREADS: &str = "tokio's `spawn_blocking` is not simulated, nor are `to
 
 /// The first entry that matches the panic's location or message counts.
 fn explain_panic(message: &str) -> Option<&'static str> {
-    const ADVICE: [(&str, &str); 6] = [
+    const ADVICE: [(&str, &str); 4] = [
         ("/src/signal/", "`tokio::signal` and `tokio::process` are not simulated; use `System::stop` for a shutdown"),
         ("IO is disabled", "`tokio::net` and `tokio::process` are not simulated; import `net` from `stormglass_tokio`"),
         ("`block_in_place`", "`block_in_place` is not simulated; import `task` from `stormglass_tokio`"),
-        ("/std/src/sys/thread/", "threads are not simulated"),
-        ("failed to spawn thread", "threads are not simulated"),
         ("within a runtime", "a second runtime and `block_on` are not simulated; await the future"),
     ];
     ADVICE.iter().find(|(words, _)| message.contains(words)).map(|(_, advice)| *advice)
@@ -85,8 +69,7 @@ fn explain_panic(message: &str) -> Option<&'static str> {
 type Timer = (u64, Pin<Box<dyn Future<Output = ()> + Send>>);
 
 struct Driver {
-    /// It is local, so that `spawn_local` works.
-    event_loop: Option<Fragile<LocalEventLoop>>,
+    scheduler: Option<Fragile<Scheduler>>,
     simulator: Simulator,
     process: Arc<Process>,
     /// Takes the wake-ups that come from outside a tick.
@@ -100,27 +83,28 @@ struct Driver {
 impl Drop for Driver {
     fn drop(&mut self) {
         // tokio drops its tasks in an order that depends on their ids, which all runs of a program draw from one counter.
-        let event_loop = self.event_loop.take();
-        self.simulator.in_any_order(|| self.process.enter(|| drop(event_loop)));
+        let scheduler = self.scheduler.take();
+        self.simulator.in_any_order(|| self.process.enter(|| drop(scheduler)));
     }
 }
 
 impl Driver {
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let now = self.simulator.now_micros();
-        show_time(now);
-        self.timer.take_if(|(due, _)| *due <= now);
-        let event_loop = self.event_loop.as_mut().expect("it is taken only at the end").get_mut();
-        self.process.enter(|| event_loop.tick(TASKS_A_TICK));
-        let sleep =
-            event_loop.next_sleep().map(|sleep| u64::try_from(sleep.as_nanos().div_ceil(1_000)).unwrap_or(u64::MAX));
-        self.busy = if sleep == Some(0) { BUSY_TICKS_MAX.min(self.busy + 1) } else { 0 };
+        let has_due_timers = self.timer.take_if(|(due, _)| *due <= now).is_some();
+        let scheduler = self.scheduler.as_mut().expect("it is taken only at the end").get_mut();
+        self.process.enter(|| scheduler.run(now, has_due_timers, TASKS_A_TICK));
+        let sleep = scheduler.event_loop.next_sleep();
+        self.busy = if sleep == Some(Duration::ZERO) { BUSY_TICKS_MAX.min(self.busy + 1) } else { 0 };
         if (1..BUSY_TICKS_MAX).contains(&self.busy) {
             context.waker().wake_by_ref();
             return Poll::Pending;
         }
         *locked(&self.waker) = Some(context.waker().clone());
-        let due = sleep.map(|sleep| now.saturating_add(if sleep == 0 { BUSY_MICROS } else { sleep }));
+        let due = sleep.and_then(|sleep| {
+            if sleep.is_zero() { Some(now + BUSY_MICROS) } else { self.process.world.due_micros(sleep) }
+        });
+        let due = due.into_iter().chain(scheduler.next_release_micros()).min();
         if let Some(due) = due.filter(|due| self.timer.as_ref().is_none_or(|(set, _)| due < set)) {
             let (_, timer) = self.timer.insert((due, Box::pin(self.simulator.sleep_until_micros(due))));
             assert!(timer.as_mut().poll(context).is_pending(), "the timer is in the future");

@@ -15,12 +15,12 @@
 //!
 //! `sim/docs/tokio.md` is the tutorial.
 
-#[cfg(not(all(madsim, tokio_unstable)))]
+#[cfg(not(tokio_unstable))]
 compile_error!(
-    r#"stormglass-tokio needs two flags. Put this in .cargo/config.toml:
+    r#"stormglass-tokio needs a flag. Put this in .cargo/config.toml:
 [build]
-rustflags = ["--cfg", "madsim", "--cfg", "tokio_unstable"]
-The first lets the simulator supply libc's clock and entropy. The second lets it drive tokio's runtime and seed `select!`."#
+rustflags = ["--cfg", "tokio_unstable"]
+It lets the simulator drive tokio's runtime and seed `select!`."#
 );
 
 mod current;
@@ -28,8 +28,13 @@ mod driver;
 pub mod fs;
 #[cfg(any(feature = "axum", feature = "hyper"))]
 mod http_stacks;
+mod log;
 pub mod net;
+mod run_queue;
+mod scheduler;
 
+/// The harness, for what the prelude lacks.
+pub use stormglass_harness as harness;
 pub use tokio::*;
 
 pub use self::driver::EXECUTOR;
@@ -46,8 +51,9 @@ pub mod prelude {
     pub use std::process::ExitCode;
 
     pub use stormglass_harness::{
-        Error, Executor, Host, Model, NodeId, Operation, Reply, Request, Setting, Simulation, System, Value, Workload,
-        always, invariant, json, probe, setting, sometimes,
+        Call, Custom, CustomWorkload, Draw, Error, Executor, FAULTS, Host, Limits, Model, NodeId, Operation, Reply,
+        Request, Setting, Simulation, System, Value, Verdict, Workload, always, invariant, json, log_prefix, probe,
+        setting, sometimes, true_time,
     };
 
     #[cfg(feature = "hyper")]
@@ -59,10 +65,12 @@ pub mod prelude {
 
 /// tokio's tasks, without threads.
 pub mod task {
+    use stormglass_harness::runtime::escapes::{self, Escape};
     pub use tokio::task::*;
 
     /// Runs `work` as an ordinary task. It takes no virtual time, and must not wait for another task.
     pub fn spawn_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> JoinHandle<T> {
+        escapes::report(Escape::Uncovered("races within `spawn_blocking`, whose work ran as one step"));
         tokio::spawn(async move { work() })
     }
 

@@ -3,6 +3,8 @@
 
 #![allow(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
+mod fidelity;
+
 use std::collections::BTreeSet;
 use std::io::{ErrorKind, SeekFrom};
 use std::time::{Duration, Instant};
@@ -189,6 +191,7 @@ impl<const CALL: u8> System for Server<CALL> {
     const NODES: std::ops::RangeInclusive<u16> = 1..=1;
     const FAULTS: &[&str] = &["crash"];
     const EXECUTOR: Executor = EXECUTOR;
+    const ISOLATED: bool = !matches!(CALL, 0 | 6);
 
     async fn start(&self, _: Host) -> Result<(), Error> {
         match CALL {
@@ -202,7 +205,7 @@ impl<const CALL: u8> System for Server<CALL> {
                 fs::File::open(".").await?.sync_all().await?;
                 fs::rename("new", "file").await?;
             }
-            6 => std::process::exit(0),
+            6 | 7 => std::process::exit(0),
             _ => {}
         }
         let listener = TcpListener::bind("0.0.0.0:80").await?;
@@ -245,6 +248,7 @@ fn what_is_not_simulated_is_named() {
     assert!(sentence::<1>().contains("`tokio::fs`"), "{}", sentence::<1>());
     assert!(sentence::<2>().contains("`tokio::net`"), "{}", sentence::<2>());
     assert!(sentence::<3>().starts_with("`block_in_place` is not"), "{}", sentence::<3>());
+    assert!(sentence::<7>().contains("`std::process::exit`"), "{}", sentence::<7>());
     assert!(sentence::<4>().starts_with("threads are not"), "{}", sentence::<4>());
 }
 
@@ -261,7 +265,7 @@ fn notes_name_an_undone_rename_and_a_fault_that_never_started() {
 }
 
 #[test]
-fn an_exit_is_no_success() {
+fn an_exit_is_no_success_without_isolation() {
     if std::env::var_os("EXITS").is_some() {
         Simulation::<Server<6>>::run(&Simulation::<Server<6>>::generate(1));
     }

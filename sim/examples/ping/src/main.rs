@@ -1,19 +1,17 @@
-//! The same ping workload on this simulator, without and with tokio, on madsim and on turmoil: `cargo run --release -p ping`.
+//! The same ping workload on this simulator, without and with tokio, and on turmoil: `cargo run --release -p ping`.
 //!
 //! Each client sends a datagram to one server and waits for its echo, over links of 1 to 10 ms. The simulators take turns.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::time::{Duration, Instant};
+use std::net::{IpAddr, Ipv4Addr};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
+use ping::{PAYLOAD, PINGS, PORT, compare};
 use stormglass_runtime::{Latency, LinkSettings, NodeSettings, NodeWorld, Simulator, run_sealed};
 use stormglass_world::{ClusterWorld as _, Network as _, NodeId, Peer, TaskHandle as _};
 
-const PINGS: u32 = 10_000;
-const PAYLOAD: [u8; 64] = [7; 64];
-const ROUNDS: usize = 5;
-const PORT: u16 = 7;
 const ANY: (IpAddr, u16) = (IpAddr::V4(Ipv4Addr::UNSPECIFIED), PORT);
 
 fn ours(clients: u8) {
@@ -37,32 +35,6 @@ fn ours(clients: u8) {
             task.join().await.expect("the client finishes");
         }
     });
-}
-
-fn on_madsim(clients: u8) {
-    use madsim::net::Endpoint;
-    let runtime = madsim::runtime::Runtime::with_seed_and_config(1, madsim::Config::default());
-    let address = |number: u8| SocketAddr::from(([10, 0, 0, number + 1], PORT));
-    runtime.create_node().ip(address(0).ip()).build().spawn(async move {
-        let (socket, mut buffer) = (Endpoint::bind(address(0)).await.expect("the port is free"), PAYLOAD);
-        while let Ok((length, from)) = socket.recv_from(0, &mut buffer).await {
-            socket.send_to(from, 0, &buffer[..length]).await.expect("it sends");
-        }
-    });
-    let client = |number: u8| {
-        runtime.create_node().ip(address(number).ip()).build().spawn(async move {
-            let (socket, mut buffer) = (Endpoint::bind(address(number)).await.expect("the port is free"), [0; 64]);
-            madsim::time::sleep(Duration::from_secs(1)).await;
-            for _ in 0..PINGS {
-                socket.send_to(address(0), 0, &PAYLOAD).await.expect("it sends");
-                socket.recv_from(0, &mut buffer).await.expect("it receives");
-                assert_eq!(buffer, PAYLOAD);
-            }
-        })
-    };
-    for task in (1..=clients).map(client).collect::<Vec<_>>() {
-        runtime.block_on(task).expect("the client finishes");
-    }
 }
 
 /// The same tokio code for each simulator's `UdpSocket`. Clients use a timeout, as real ones do.
@@ -95,8 +67,10 @@ macro_rules! tokio_ping {
 tokio_ping!(with_our_sockets, stormglass_tokio::net::UdpSocket);
 tokio_ping!(with_turmoil_sockets, turmoil::net::UdpSocket);
 
+/// Each round has another seed, because that decides how often tasks are preempted.
 fn ours_with_tokio(clients: u8) {
-    run_sealed(1, async move |simulator: Simulator| {
+    static SEED: AtomicU64 = AtomicU64::new(1);
+    run_sealed(SEED.fetch_add(1, Ordering::Relaxed), async move |simulator: Simulator| {
         simulator.network().set_default_link(LinkSettings::reliable(Latency::quantiles(5_000, 10_000)));
         let start = |number: u8| {
             let own = simulator.clone();
@@ -129,19 +103,5 @@ fn on_turmoil(clients: u8) {
 }
 
 fn main() {
-    println!("round trips per second, median of {ROUNDS}\nclients  stormglass      madsim  with tokio     turmoil");
-    for clients in [1, 16] {
-        let rate = |run: fn(u8)| {
-            let began = Instant::now();
-            run(clients);
-            (f64::from(PINGS) * f64::from(clients) / began.elapsed().as_secs_f64()) as u64
-        };
-        let rounds = [(); ROUNDS].map(|()| [ours, on_madsim, ours_with_tokio, on_turmoil].map(rate));
-        let [ours, madsim, tokio, turmoil] = [0, 1, 2, 3].map(|simulator| {
-            let mut rates = rounds.map(|round| round[simulator]);
-            rates.sort_unstable();
-            rates[ROUNDS / 2]
-        });
-        println!("{clients:7} {ours:11} {madsim:11} {tokio:11} {turmoil:11}");
-    }
+    compare(["stormglass", "with tokio", "turmoil"], [ours, ours_with_tokio, on_turmoil]);
 }

@@ -2,18 +2,19 @@
 //!
 //! Failures, and one run in twenty, are repeated. A different trace means that the system has a source of randomness or time of its own.
 
-use std::collections::BTreeMap;
-use std::hash::{Hash as _, Hasher as _};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use reports::facts::Verdict;
 use serde::{Deserialize, Serialize};
 
 use super::command_line::replay_command;
-use super::{Run, locked, shrink};
+use super::supervise::Keep;
+use super::{Run, aimed, locked, shrink, uncovered};
 use crate::campaign::{
     Campaign, CaseResult, Driver, Folder, FolderError, Item, Judgement, Outcome, Record, Shard, Signature, Stop,
     Summary, build_id,
@@ -30,10 +31,11 @@ const OTHER_EXAMPLES_MAX: usize = 2;
 /// How often a scenario is repeated in search of the first event that differs.
 const COMPARISONS_MAX: usize = 5;
 
-const ONLY_ONCE: &str = "further runs were all equal, so look for a static that is initialised on first use";
+const ONLY_ONCE: &str =
+    "further runs had equal events, so look at the replies and errors, and for a static that changes outside the runs";
 
-const NONDETERMINISM: &str = "two runs of this seed differ: the system shares a static between runs, or uses a clock, randomness, \
-    threads or a hash order that the simulator does not control; without `stormglass-tokio`, the feature `madsim` seeds clocks and hash orders";
+const NONDETERMINISM: &str = "two runs of this seed differ: the system uses a clock, randomness, addresses, threads or files that the \
+    simulator does not control; without `stormglass-tokio`, the feature `interpose` simulates clocks and hash orders";
 
 /// How much a campaign runs.
 #[derive(Debug, Clone)]
@@ -81,6 +83,8 @@ pub struct CampaignResults {
     pub never_hit: Vec<&'static str>,
     /// A hash of the traces of all runs. Another process that runs the same seeds must get the same.
     pub traces: u64,
+    /// What the verdict says nothing about.
+    pub uncovered: BTreeSet<String>,
 }
 
 /// Failures that have the same signature.
@@ -117,10 +121,7 @@ impl CampaignResults {
 /// The generic functions of a `Simulation`.
 pub(super) struct Runners {
     pub(super) generate: fn(u64) -> Scenario,
-    pub(super) run: fn(&Scenario) -> Run,
-    /// Runs a generated scenario and its replays.
-    pub(super) search: fn(&Scenario) -> Run,
-    pub(super) events: fn(&Scenario) -> Vec<String>,
+    pub(super) run: fn(&Scenario, Keep, bool) -> Run,
 }
 
 /// The campaign of one system. It is not generic, so a user's program compiles little of it.
@@ -130,6 +131,11 @@ pub(super) struct SystemCampaign<'s> {
     /// The scenario of every seed, and its path. Without one, each seed generates its own.
     pub(super) file: Option<(&'s Path, Scenario)>,
     repeats_all: bool,
+    /// Whether generated scenarios are replayed with faults at their probes.
+    has_replays: bool,
+    has_hung: AtomicBool,
+    /// Whether each action has succeeded in any run.
+    actions: Mutex<BTreeMap<String, bool>>,
     /// The results so far, and the failures by cause.
     totals: Mutex<(CampaignResults, Summary)>,
 }
@@ -143,26 +149,48 @@ struct Details {
     /// The probes of `System::SOMETIMES` that it hit.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     probes: Vec<String>,
+    #[serde(default)]
+    actions: BTreeMap<String, bool>,
+    #[serde(default)]
+    uncovered: BTreeSet<String>,
 }
 
 impl SystemCampaign<'_> {
     pub(super) fn new(runners: Runners, sometimes: &'static [&'static str]) -> Self {
         let results = CampaignResults { never_hit: sometimes.to_vec(), ..CampaignResults::default() };
-        Self { runners, sometimes, file: None, repeats_all: false, totals: Mutex::new((results, Summary::default())) }
+        Self {
+            runners,
+            sometimes,
+            file: None,
+            repeats_all: false,
+            has_replays: true,
+            has_hung: AtomicBool::new(false),
+            actions: Mutex::default(),
+            totals: Mutex::new((results, Summary::default())),
+        }
     }
 
     pub(super) fn without_replays(mut self) -> Self {
-        self.runners.search = self.runners.run;
+        self.has_replays = false;
         self
     }
 
-    fn try_out(&self, scenario: &Scenario) -> Run {
-        (if self.file.is_some() { self.runners.run } else { self.runners.search })(scenario)
+    fn run_once(&self, scenario: &Scenario, keep: Keep) -> Run {
+        let run = (self.runners.run)(scenario, keep, self.has_hung.load(Ordering::Relaxed));
+        self.has_hung.fetch_or(run.data.has_hung, Ordering::Relaxed);
+        run
+    }
+
+    /// The run of a scenario, or its first replay that fails.
+    pub(super) fn try_out(&self, scenario: &Scenario) -> Run {
+        let run = |scenario: &Scenario| self.run_once(scenario, Keep::Nothing);
+        if self.has_replays && self.file.is_none() { aimed::search(scenario, &run) } else { run(scenario) }
     }
 
     fn describe_nondeterminism(&self, scenario: &Scenario) -> String {
-        let first = (self.runners.events)(scenario);
-        let difference = (0..COMPARISONS_MAX).find_map(|_| between_events(&first, &(self.runners.events)(scenario)));
+        let events = || self.run_once(scenario, Keep::Events).data.event_texts;
+        let first = events();
+        let difference = (0..COMPARISONS_MAX).find_map(|_| between_events(&first, &events()));
         format!("{NONDETERMINISM}; {}", difference.as_deref().unwrap_or(ONLY_ONCE))
     }
 
@@ -185,6 +213,9 @@ impl SystemCampaign<'_> {
             watch(summary);
         })?;
         let (mut results, failures) = std::mem::take(&mut *locked(&self.totals));
+        for (name, _) in locked(&self.actions).iter().filter(|(_, has_succeeded)| !**has_succeeded) {
+            results.uncovered.insert(format!("the action `{name}`, which never succeeded"));
+        }
         results.runs = summary.runs;
         results.resumed = resumed.unwrap_or(0);
         for (signature, cause) in failures.causes {
@@ -240,30 +271,30 @@ impl Campaign for SystemCampaign<'_> {
         };
         result.verdict = run.verdict().into();
         if run.verdict() == Verdict::Undecided {
-            result.signature = Signature::of(&run.facts);
+            result.signature = Signature::of(run.facts());
         }
-        result.trace.clone_from(&run.facts.trace);
+        result.trace.clone_from(&run.facts().trace);
         // A run that panicked has no trace, so the outcomes are compared too.
-        let mut hasher = xxhash_rust::xxh3::Xxh3Default::new();
-        run.executed.record.calls.hash(&mut hasher);
-        result.digest = hasher.finish();
-        result.virtual_micros = run.facts.virtual_micros;
-        result.cpu_micros = run.executed.sealed.cpu_micros;
+        result.digest = run.data.digest;
+        result.virtual_micros = run.facts().virtual_micros;
+        result.cpu_micros = run.data.cpu_micros;
         let mut hits = BTreeMap::new();
-        for (place, fault) in &run.executed.record.faults {
+        for (place, fault) in &run.data.faults {
             *hits.entry(run.scenario.faults[*place].action.declaration().key.to_string()).or_default() += fault.met;
         }
-        let is_hit = |probe: &&&str| run.executed.record.probes.contains_key(**probe);
+        let is_hit = |probe: &&&str| run.data.probes.contains_key(**probe);
         result.with_details(&Details {
             first_verdict: run.verdict(),
             first_failure: failure.map(|(signature, _)| signature),
             hits,
             probes: self.sometimes.iter().filter(is_hit).map(ToString::to_string).collect(),
+            actions: run.data.actions.clone(),
+            uncovered: run.uncovered().clone(),
         })
     }
 
     fn smaller(&self, scenario: &Scenario) -> Vec<Scenario> {
-        shrink::candidates(&(self.runners.run)(scenario))
+        shrink::candidates(&self.run_once(scenario, Keep::Nothing))
     }
 
     fn replay(&self, _: &str, seed: u64) -> String {
@@ -275,9 +306,15 @@ impl Campaign for SystemCampaign<'_> {
     }
 
     fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
-        let Details { first_verdict, first_failure, hits, probes } = record.details()?;
+        let Details { first_verdict, first_failure, hits, probes, actions, uncovered } = record.details()?;
         let (results, failures) = &mut *locked(&self.totals);
         results.never_hit.retain(|probe| !probes.iter().any(|hit| hit == probe));
+        for (name, has_succeeded) in actions {
+            *locked(&self.actions).entry(name).or_default() |= has_succeeded;
+        }
+        if results.uncovered.len() < uncovered::LISTED_MAX {
+            results.uncovered.extend(uncovered);
+        }
         let trace = xxhash_rust::xxh3::xxh3_64_with_seed(record.outcome.trace.as_bytes(), item.seed);
         results.traces = results.traces.wrapping_add(trace);
         results.vacuous += u64::from(first_verdict == Verdict::Vacuous);

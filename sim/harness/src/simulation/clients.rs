@@ -14,14 +14,10 @@ use super::record::{Call, Record};
 use crate::executor::Process;
 use crate::host::{RunState, ViolationKind};
 use crate::scenario::Scenario;
-use crate::system::{Error, Model, Operation, Reply, Request, System, Workload};
+use crate::system::{Draw, Error, Model, Operation, Reply, Request, System, Workload};
 
 /// How long the system may take to answer a read, once all faults have healed.
 pub(super) const RECOVERY_MICROS: u64 = 60_000_000;
-const RETRY_MICROS: u64 = 50_000;
-
-/// The timeout of the final reads doubles up to this, so that a slow system is not taken for a dead one.
-const PATIENCE_MICROS_MAX: u64 = RECOVERY_MICROS / 4;
 
 /// What the clients of a run share.
 pub(super) struct Clients<S: System, W> {
@@ -35,17 +31,17 @@ pub(super) struct Clients<S: System, W> {
 }
 
 /// One client.
-struct Session {
+pub(super) struct Session {
     client: u32,
     process: u64,
-    timeout_micros: u64,
+    pub(super) timeout_micros: u64,
     rng: Rng,
     /// The process of a remote client.
     host: Option<Process>,
 }
 
 impl<S: System, W: Workload<S>> Clients<S, W> {
-    fn session(&self, client: u32) -> Session {
+    pub(super) fn session(&self, client: u32) -> Session {
         let simulator = &self.run.simulator;
         let rng = simulator.rng(&format!("client {client}"));
         let host = W::REMOTE.then(|| S::EXECUTOR.start(simulator, &simulator.client(ClientId(client.into()), None)));
@@ -67,9 +63,13 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
             if next_micros >= scenario.duration_micros {
                 return;
             }
-            simulator.sleep_until_micros(next_micros).await;
+            // All that are due within one period are sent from its start on.
+            let burst_micros = next_micros - next_micros % scenario.burst_micros.max(1);
+            let is_idle =
+                scenario.idle.is_some_and(|idle| (idle.least_micros..idle.most_micros).contains(&burst_micros));
+            simulator.sleep_until_micros(if is_idle { next_micros } else { burst_micros }).await;
             let key = session.rng.below(scenario.keys);
-            let request = self.draw_request(key, &mut session.rng);
+            let request = self.draw_request(client, key, &mut session.rng);
             // The record has the outcome.
             let _ = self.call(&mut session, key, request).await;
         }
@@ -82,6 +82,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         let rng = &mut simulator.rng("arrivals");
         let count = scenario.operations_per_second * scenario.duration_micros / 1_000_000;
         let mut times: Vec<u64> = (0..count).map(|_| rng.below(scenario.duration_micros)).collect();
+        times.iter_mut().for_each(|micros| *micros -= *micros % scenario.burst_micros.max(1));
         times.retain(|micros| scenario.idle.is_none_or(|idle| !(idle.least_micros..idle.most_micros).contains(micros)));
         times.extend(scenario.load.spike_arrivals(rng));
         let mut arrivals: Vec<(u64, u64)> = times.into_iter().zip(1..).collect();
@@ -114,7 +115,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         let key = session.rng.below(self.scenario.keys);
         for retries in 0.. {
             // The same kind of request each time, with a new value.
-            let request = self.draw_request(key, &mut session.rng.fork("request"));
+            let request = self.draw_request(session.client, key, &mut session.rng.fork("request"));
             let has_failed = self.call(session, key, request).await.is_err();
             let Some(micros) = self.scenario.load.backoff_micros(retries, &mut session.rng).filter(|_| has_failed)
             else {
@@ -124,10 +125,15 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         }
     }
 
-    fn draw_request(&self, key: u64, rng: &mut Rng) -> Request {
-        let unique = locked(&self.record).calls.len() as u64 + 1;
+    fn unique(&self) -> u64 {
+        locked(&self.record).calls.len() as u64 + 1
+    }
+
+    fn draw_request(&self, client: u32, key: u64, rng: &mut Rng) -> Request {
+        let unique = self.unique();
         let (reads, seen) = (rng.chance(1, 2), locked(&self.seen).get(&key).copied());
         match (W::MODEL, seen) {
+            (Model::Custom, _) => self.workload.custom_request(&mut Draw { rng, unique, key, client }, false),
             (Model::Queue, _) if reads => Request::Dequeue,
             (Model::Queue, _) => Request::Enqueue(unique),
             _ if reads => Request::Read,
@@ -138,39 +144,27 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         }
     }
 
-    /// Reads every key, so that a lost write shows in the history. A queue is drained.
-    pub(super) async fn read_everything(&self) {
-        let (simulator, mut session) = (&self.run.simulator, self.session(self.scenario.clients));
-        let request = if W::MODEL == Model::Queue { Request::Dequeue } else { Request::Read };
-        for key in 0..self.scenario.keys {
-            let mut deadline = simulator.now_micros() + RECOVERY_MICROS;
-            // A queue that returns more values than were enqueued has already failed the check.
-            let mut dequeues_left = locked(&self.record).calls.len();
-            loop {
-                match self.call(&mut session, key, request).await {
-                    Ok(Reply::Value(Some(_))) if request == Request::Dequeue && dequeues_left > 0 => {
-                        (deadline, dequeues_left) = (simulator.now_micros() + RECOVERY_MICROS, dequeues_left - 1);
-                    }
-                    Ok(_) => break,
-                    Err(_) if simulator.now_micros() < deadline => {
-                        let timeout_micros = session.timeout_micros;
-                        session.timeout_micros = PATIENCE_MICROS_MAX.min(2 * timeout_micros).max(timeout_micros);
-                        simulator.sleep_micros(RETRY_MICROS).await;
-                    }
-                    // No majority of sound copies is left.
-                    Err(_) if 2 * self.nodes.rotted().len() >= self.run.nodes.len() => return,
-                    Err(error) => {
-                        let sentence =
-                            format!("k{key} cannot be read although all faults have healed: {}", error.message);
-                        return self.run.fail(ViolationKind::NoRecovery, sentence);
-                    }
-                }
-            }
-            locked(&self.record).keys_recovered += 1;
+    /// A change that no state of a built-in model refuses.
+    pub(super) fn plain_change(&self) -> Request {
+        match W::MODEL {
+            Model::Queue => Request::Enqueue(self.unique()),
+            Model::Counter => Request::Add(1),
+            Model::Set => Request::Add(self.unique()),
+            _ => Request::Write(self.unique()),
         }
     }
 
-    async fn call(&self, session: &mut Session, key: u64, request: Request) -> Result<Reply, Error> {
+    /// A request that shows the state of a key.
+    pub(super) fn final_request(&self, session: &mut Session, key: u64) -> Request {
+        let draw = &mut Draw { rng: &mut session.rng, unique: self.unique(), key, client: session.client };
+        match W::MODEL {
+            Model::Custom => self.workload.custom_request(draw, true),
+            Model::Queue => Request::Dequeue,
+            _ => Request::Read,
+        }
+    }
+
+    pub(super) async fn call(&self, session: &mut Session, key: u64, request: Request) -> Result<Reply, Error> {
         let (simulator, (least, most)) = (&self.run.simulator, self.scenario.value_bytes);
         let any = *session.rng.pick(&self.run.nodes).expect("a cluster has nodes");
         let value_bytes = self.scenario.load.value_bytes(session.rng.within(least..most + 1), &mut session.rng);
@@ -178,7 +172,17 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         let node = self.workload.node_for(&operation).unwrap_or(any);
         assert!(self.run.nodes.contains(&node), "`Workload::node_for` returned {node}, which is not in the cluster");
         let (client, process, invoked_micros) = (session.client, session.process, simulator.now_micros());
-        let call = locked(&self.record).invoke(Call { client, process, node, operation, invoked_micros, ended: None });
+        let call = Call {
+            client,
+            process,
+            node,
+            operation,
+            invoked_micros,
+            ended: None,
+            request_text: None,
+            reply_text: None,
+        };
+        let call = locked(&self.record).invoke(call);
         let result = self.perform(session, node, operation).await.and_then(|reply| self.accept(operation, reply));
         let outcome = match &result {
             Ok(Reply::Done) => 0,
@@ -229,7 +233,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
             (Model::Register | Model::CasRegister | Model::Counter, Request::Read, Reply::Value(_))
             | (Model::Set, Request::Read, Reply::Values(_))
             | (_, Request::Dequeue, Reply::Value(_))
-            | (_, Request::Add(_) | Request::Enqueue(_), Reply::Done) => {}
+            | (_, Request::Add(_) | Request::Enqueue(_) | Request::Custom { .. }, Reply::Done) => {}
             (model, ..) => {
                 let sentence = format!("the workload replied {reply:?} to {request:?}; see `Model::{model:?}`");
                 self.run.fail(ViolationKind::WrongReply, sentence.clone());

@@ -13,7 +13,7 @@ use reports::facts::Verdict;
 use serde_json::{Value, json};
 
 use super::campaign::{CampaignResults, Cause, Limits};
-use super::{Run, Simulation};
+use super::{Run, Simulation, uncovered};
 use crate::campaign::{Shard, Summary};
 use crate::declared::Declared;
 use crate::scenario::Scenario;
@@ -239,7 +239,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         Ok(match Self::load(file.as_deref())? {
             Some(scenario) => Scenario { seed: seed.unwrap_or(scenario.seed), ..scenario },
             // The seed stands for its first replay that fails, if one does.
-            None => Self::search(&Self::generate(seed.unwrap_or(1))).scenario,
+            None => Self::campaign().try_out(&Self::generate(seed.unwrap_or(1))).scenario,
         })
     }
 
@@ -283,7 +283,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
                 let is_cut_short = !time.is_zero() && shrinking.elapsed() >= time;
                 let limit = if is_cut_short { " (--shrink-time ran out)" } else { "" };
                 let faults = run.scenario().faults.len();
-                let operations = run.executed.record.calls.len();
+                let operations = run.data.operations;
                 let paths = save(&run, directory.insert(out.join(format!("seed-{seed}"))))?;
                 saved = run.last_notes(NOTES_OF_A_CAUSE);
                 saved += &format!("saved:    faults: {faults}, operations: {operations}{limit}\n{paths}");
@@ -315,6 +315,9 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         let traces = format!("{:016x}", campaign.traces);
         text.extend(saving.is_none().then(|| format!("traces: {traces} (another process must print the same)\n")));
         text.extend(campaign.first_undecided.map(|seed| format!("the first undecided run has seed {seed}\n")));
+        if saving.is_some() && verdict != Verdict::Fails {
+            text += &uncovered::text(&campaign.uncovered);
+        }
         let word = verdict.word().to_uppercase();
         let earlier = if *resumed == 0 { String::new() } else { format!(" ({resumed} of them resumed)") };
         text += &format!(
@@ -323,7 +326,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         let json = json!({
             "verdict": verdict, "runs": runs, "vacuous": vacuous, "undecided": undecided, "seconds": seconds, "causes": causes,
             "first_undecided": campaign.first_undecided, "hits": campaign.hits, "resumed": resumed,
-            "never_hit": campaign.never_hit, "traces": traces,
+            "never_hit": campaign.never_hit, "traces": traces, "uncovered": campaign.uncovered,
         });
         Ok(Output { verdict, json, text })
     }

@@ -22,6 +22,7 @@ pub(super) async fn check<S: System, W: Workload<S>>(clients: &Clients<S, W>) {
             () = simulator.sleep_micros(RECOVERY_MICROS) => Err("`Workload::state` does not return".to_string()),
         };
         if states.as_ref().is_ok_and(|states| states.iter().all(Value::is_null)) {
+            locked(&clients.record).has_no_states = true;
             return;
         }
         locked(&clients.record).states_checked = clients.run.nodes.len() as u64;

@@ -1,27 +1,30 @@
 //! Executes one scenario in the simulator, and returns what happened. It checks no history.
 //!
 //! ```text
-//!   start the nodes ─▶ clients and faults ─▶ all faults heal ─▶ every key is read ─▶ the states converge
+//!   start the nodes ─▶ clients and faults ─▶ all faults heal ─▶ recovery
 //! ```
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use reports::facts::FaultFact;
+use stormglass_runtime::escapes::{self, Escape};
 use stormglass_runtime::{
     LinkSettings, Mark, MessageLog, Protocol, Recording, Sealed, Simulator, Violated, run_sealed_within,
 };
-use stormglass_world::TaskHandle as _;
+use stormglass_world::{Peer, TaskHandle as _};
 
-use super::clients::{Clients, RECOVERY_MICROS};
+use super::clients::Clients;
 use super::nodes::Nodes;
 use super::record::{Call, Record};
-use super::{convergence, exit, locked};
+use super::{exit, locked, recovery, uncovered};
 use crate::declared::Declared;
 use crate::fault::{Power, ResolvedFault};
-use crate::host::{self, RunState, Violation, ViolationKind};
+use crate::host::{self, Host, RunState, Violation, ViolationKind};
 use crate::inject::{FaultTasks, Injector, LinkChanges, Machines as _, latency};
+use crate::isolation::Progress;
 use crate::load::{Episode, Metering};
 use crate::panics::PanicSlot;
 use crate::scenario::{Action, Scenario};
@@ -34,6 +37,18 @@ const POLL_MICROS: u64 = 100_000;
 /// The most messages that are logged for a timeline.
 const MESSAGES_MAX: usize = 2_000_000;
 
+/// More polls than this at one instant are an endless loop.
+const POLLS_OF_AN_INSTANT_MAX: u64 = 2_000_000;
+
+/// How a scenario is executed.
+#[derive(Clone)]
+pub(super) struct Execution {
+    pub(super) is_detailed: bool,
+    pub(super) progress: Progress,
+    /// The poll that killed an earlier process. The run ends before it, with this violation.
+    pub(super) stop: Option<(u64, Violation)>,
+}
+
 pub(super) struct Executed {
     pub(super) record: Record,
     pub(super) violation: Option<Violation>,
@@ -41,71 +56,143 @@ pub(super) struct Executed {
     pub(super) sealed: Sealed<MessageLog>,
 }
 
+impl Executed {
+    pub(super) fn only(violation: Violation) -> Self {
+        let sealed = Sealed { virtual_micros: violation.at_micros, ..Sealed::of(MessageLog::default()) };
+        Self { record: Record::default(), violation: Some(violation), sealed }
+    }
+}
+
+/// What a run fills in, and what survives its panic.
+#[derive(Clone, Default)]
+struct Outputs {
+    record: Arc<Mutex<Record>>,
+    violation: Arc<OnceLock<Violation>>,
+    invariant: Arc<OnceLock<Violated>>,
+    panic: PanicSlot,
+}
+
 pub(super) fn execute<S: System, W: Workload<S>>(
     scenario: &Scenario,
-    is_detailed: bool,
+    execution: Execution,
     recording: Recording,
 ) -> Executed {
-    let (record, violation, slot) = (Arc::<Mutex<Record>>::default(), Arc::new(OnceLock::new()), PanicSlot::default());
-    let shared = (scenario.clone(), record.clone(), violation.clone(), slot.clone());
-    let body = async move |simulator: Simulator| {
-        let (scenario, record, violation, slot) = shared;
-        slot.watch();
-        let violated = Arc::<OnceLock<Violated>>::default();
-        simulator.report_violation_to(violated.clone());
-        simulator.reduce_limits();
-        Metering::prepare(&simulator, &scenario.expect);
-        simulator.keep_messages(if is_detailed { MESSAGES_MAX } else { 0 });
-        set_up_network::<S>(&simulator, &scenario);
-        let settings = scenario.all_settings(&Declared::of::<S, W>());
-        let run = Arc::new(RunState { simulator: simulator.clone(), nodes: scenario.node_ids(), settings, violation });
-        host::enter(&run);
-        let nodes = Nodes::<S>::new(run.clone(), &scenario, is_detailed.then(|| record.clone()));
-        let workload = Arc::new(W::default());
-        let clients = Arc::new(Clients { workload, nodes, run, scenario, record, seen: Mutex::default() });
-        let is_violated = async {
-            while clients.run.violation.get().is_none() && violated.get().is_none() {
-                simulator.sleep_micros(POLL_MICROS).await;
-            }
-        };
-        tokio::select! {
-            biased;
-            () = is_violated => {}
-            () = drive(&clients) => {}
-        }
-        if let Some(violated) = violated.get() {
-            let (at_micros, sentence) = (violated.at_micros, violated.to_string());
-            clients.run.violation.get_or_init(|| Violation { at_micros, kind: ViolationKind::Invariant, sentence });
-        }
-        locked(&clients.record).probes = simulator.probe_hits();
-        // Tasks are dropped while `Host::current` still works.
-        for node in clients.nodes.nodes() {
-            clients.nodes.strike(Power::Kept, node);
-            clients.nodes.machine(node).gone().await;
-        }
-        simulator.take_messages()
+    let outputs = Outputs::default();
+    let shared = (scenario.clone(), execution.clone(), outputs.clone());
+    let body = move |simulator: Simulator| {
+        let (scenario, execution, outputs) = shared;
+        watch(&simulator, &execution, &outputs);
+        simulate::<S, W>(simulator, scenario, execution, outputs)
     };
+    execution.progress.set_exempt(false);
     let sealed = catch_unwind(AssertUnwindSafe(|| run_sealed_within(around::<S>, recording, scenario.seed, body)));
-    let record = std::mem::take(&mut *locked(&record));
+    execution.progress.set_exempt(true);
+    let invariant = outputs.invariant.get().map(|violated| Violation {
+        at_micros: violated.at_micros,
+        kind: ViolationKind::Invariant,
+        sentence: violated.to_string(),
+    });
+    let first =
+        outputs.violation.get().cloned().into_iter().chain(invariant).min_by_key(|violation| violation.at_micros);
+    let mut violation = first.or(execution.stop.map(|(_, violation)| violation));
     let sealed = sealed.unwrap_or_else(|panic| {
-        let at_micros = record.calls.last().map_or(0, |call| call.invoked_micros);
-        let panic = slot.take(&*panic);
-        let mut sentence = panic.to_string();
-        if let Some(advice) = (S::EXECUTOR.explain_panic)(&sentence) {
-            sentence = format!("{advice} ({sentence})");
+        let at_micros = execution.progress.micros();
+        let mut panic = Violation::of_panic(outputs.panic.take(&*panic), at_micros);
+        if let Some(advice) = (S::EXECUTOR.explain_panic)(&panic.sentence) {
+            panic.sentence = format!("{advice} ({})", panic.sentence);
         }
-        violation.get_or_init(|| Violation {
-            at_micros,
-            kind: ViolationKind::Panic { location: panic.location },
-            sentence,
-        });
+        violation.get_or_insert(panic);
         Sealed { virtual_micros: at_micros, ..Sealed::of(MessageLog::default()) }
     });
-    Executed { record, violation: violation.get().cloned(), sealed }
+    Executed { record: std::mem::take(&mut *locked(&outputs.record)), violation, sealed }
+}
+
+/// Follows the run's polls, panics and escapes.
+fn watch(simulator: &Simulator, execution: &Execution, outputs: &Outputs) {
+    outputs.panic.clone().watch_with(execution.progress.clone());
+    simulator.report_violation_to(outputs.invariant.clone());
+
+    let Execution { progress, stop, .. } = execution.clone();
+    let violation = outputs.violation.clone();
+    let mut polls_of_instant = 0;
+    simulator.before_each_poll(move |at_micros, peer| {
+        polls_of_instant = if at_micros == progress.micros() { polls_of_instant + 1 } else { 0 };
+        let polls = progress.advance(at_micros, if let Some(Peer::Node(node)) = peer { Some(node) } else { None });
+        if let Some(peer) = peer.filter(|_| polls_of_instant > POLLS_OF_AN_INSTANT_MAX) {
+            let sentence = format!("the tasks of {peer} keep waking each other, so no time passes");
+            violation.get_or_init(|| Violation { at_micros, kind: ViolationKind::EndlessLoop, sentence });
+            return ControlFlow::Break(());
+        }
+        if stop.as_ref().is_some_and(|(fatal, _)| polls >= *fatal) {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
+        }
+    });
+
+    let progress = execution.progress.clone();
+    let Outputs { record, violation, .. } = outputs.clone();
+    // The harness holds the record while it formats a user's request, or allocates.
+    escapes::listen(Some(Box::new(move |escape| match (escape, record.try_lock()) {
+        (Escape::Refused { rule, call }, _) => {
+            let caller = Host::current().map_or("the workload".to_string(), |host| host.id().to_string());
+            let sentence = format!("{rule} ({caller} called `{call}`)");
+            violation.get_or_init(|| Violation {
+                at_micros: progress.micros(),
+                kind: ViolationKind::NotSimulated { rule },
+                sentence,
+            });
+        }
+        (Escape::Uncovered(phrase), Ok(mut record)) if record.escapes.len() < uncovered::LISTED_MAX => {
+            record.escapes.insert(phrase.to_string());
+        }
+        (Escape::WallClock, Ok(mut record)) => record.has_read_wall_clock = true,
+        _ => {}
+    })));
+}
+
+async fn simulate<S: System, W: Workload<S>>(
+    simulator: Simulator,
+    scenario: Scenario,
+    execution: Execution,
+    outputs: Outputs,
+) -> MessageLog {
+    let Outputs { record, violation, invariant, .. } = outputs;
+    let is_detailed = execution.is_detailed;
+    simulator.reduce_limits();
+    Metering::prepare(&simulator, &scenario.expect);
+    simulator.keep_messages(if is_detailed { MESSAGES_MAX } else { 0 });
+    set_up_network::<S>(&simulator, &scenario);
+    let settings = scenario.all_settings(&Declared::of::<S, W>());
+    let run = Arc::new(RunState { simulator: simulator.clone(), nodes: scenario.node_ids(), settings, violation });
+    host::enter(&run);
+    // The process that died has printed the log already.
+    let _log = (S::EXECUTOR.start_log)(is_detailed && execution.stop.is_none());
+    let nodes = Nodes::<S>::new(run.clone(), &scenario, record.clone(), is_detailed);
+    let workload = Arc::new(W::default());
+    locked(&record).model = workload.custom_model();
+    let clients = Arc::new(Clients { workload, nodes, run, scenario, record, seen: Mutex::default() });
+    let is_violated = async {
+        while clients.run.violation.get().is_none() && invariant.get().is_none() {
+            simulator.sleep_micros(POLL_MICROS).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        () = is_violated => {}
+        () = drive(&clients) => {}
+    }
+    locked(&clients.record).probes = simulator.probe_hits();
+    // Tasks are dropped while `Host::current` still works.
+    for node in clients.nodes.nodes() {
+        clients.nodes.strike(Power::Kept, node);
+        clients.nodes.machine(node).gone().await;
+    }
+    simulator.take_messages()
 }
 
 fn around<S: System>(seed: u64, run: &mut dyn FnMut()) {
-    let _exit = exit::Forbidden::in_run_of(seed);
+    let _exit = (!S::ISOLATED).then(|| exit::Forbidden::in_run_of(seed));
     S::around(seed, run);
 }
 
@@ -147,7 +234,9 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
         // Nothing waits for it: an action may never end, for example on a node that has lost its leadership.
         drop(simulator.spawn(async move {
             due.await;
-            match nodes.act(node, name).await {
+            let result = nodes.act(node, name).await;
+            *locked(&record).actions.entry(name.to_string()).or_default() |= result.is_ok();
+            match result {
                 Ok(()) => locked(&record).actions_done += 1,
                 Err(error) => {
                     locked(&record).actions_failed += 1;
@@ -185,18 +274,7 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
     for host in run.nodes.iter().filter_map(|node| Some(nodes.serving(*node)?.host)) {
         host.unblocked().await;
     }
-    clients.read_everything().await;
-    let deadline = simulator.now_micros() + RECOVERY_MICROS;
-    let rotted = nodes.rotted();
-    while let Some(node) = run.nodes.iter().find(|node| nodes.serving(**node).is_none() && !rotted.contains(node)) {
-        if simulator.now_micros() >= deadline {
-            return run.fail(ViolationKind::Start, format!("{node} is still starting although all faults have healed"));
-        }
-        simulator.sleep_micros(POLL_MICROS).await;
-    }
-    if run.nodes.iter().all(|node| nodes.serving(*node).is_some()) {
-        convergence::check(clients).await;
-    }
+    recovery::check(clients).await;
 }
 
 async fn inject<S: System>(
@@ -229,14 +307,18 @@ async fn inject<S: System>(
     let mut record = locked(&record);
     record.episodes.push(Episode::new(fault.fault, at_micros..until_micros.unwrap_or(at_micros), &fault.injection));
     // Only remote clients are on the network, so the injector may not see what these faults do to them.
-    let slowed = match fault.injection {
-        ResolvedFault::Pause { node } | ResolvedFault::Freeze { node } | ResolvedFault::SlowNode { node, .. } => {
-            Some(node)
-        }
+    let target = match fault.injection {
+        ResolvedFault::Pause { node }
+        | ResolvedFault::Freeze { node }
+        | ResolvedFault::SlowNode { node, .. }
+        | ResolvedFault::ClockStep { node, .. }
+        | ResolvedFault::ClockSkew { node, .. }
+        | ResolvedFault::ClockDrift { node, .. }
+        | ResolvedFault::ClockStrobe { node, .. } => Some(node),
         _ => None,
     };
     let calls = record.calls.iter().rev().take_while(|call| call.invoked_micros >= at_micros);
-    let met = met + calls.filter(|call| Some(call.node) == slowed).count() as u64;
+    let met = met + calls.filter(|call| Some(call.node) == target).count() as u64;
     let fact = &mut record.faults[place].1;
     (fact.met, fact.until_micros) = (met, until_micros.map(|_| injector.now()));
 }

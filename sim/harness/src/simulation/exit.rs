@@ -1,4 +1,4 @@
-//! Keeps `std::process::exit(0)` in the code under test from ending a campaign as a success.
+//! Keeps `std::process::exit(0)` in the code under test from ending a campaign as a success, if its runs are not isolated.
 //!
 //! `exit` unwinds no stack, but glibc runs the destructors of the calling thread's locals. One of them sees that its run has not ended.
 

@@ -13,7 +13,7 @@ use stormglass_check::journal::{self, KeyStyle, ModelName, Options};
 
 use super::clients::RECOVERY_MICROS;
 use super::execute::Executed;
-use super::record::{Call, Record};
+use super::record::Record;
 use crate::host::{Violation, ViolationKind};
 use crate::panics::PANICKED_AT;
 use crate::system::{Model, Reply};
@@ -53,10 +53,17 @@ impl Judged {
     }
 }
 
-/// `model` is `None` if the history need not be linearizable.
-pub(super) fn judge(model: Option<Model>, Executed { record, violation, .. }: &Executed) -> Judged {
-    let (history, mut anomalies) =
-        model.map_or_else(|| (progress(record), Vec::new()), |it| linearizability(it, record));
+/// Checks the history under a built-in model. Without one, it only requires progress.
+pub(super) fn history(model: Option<Model>, record: &Record) -> (ExpectationFact, Vec<AnomalyFact>) {
+    model
+        .and_then(Model::checked_as)
+        .map_or_else(|| (progress(record), Vec::new()), |model| linearizability(model, record))
+}
+
+pub(super) fn judge(
+    (history, mut anomalies): (ExpectationFact, Vec<AnomalyFact>),
+    Executed { record, violation, .. }: &Executed,
+) -> Judged {
     let of_kind = |kind| violation.as_ref().filter(|it| it.kind == kind);
     let (no_recovery, no_convergence) = (of_kind(ViolationKind::NoRecovery), of_kind(ViolationKind::NoConvergence));
     let other = violation.as_ref().filter(|_| no_recovery.or(no_convergence).is_none());
@@ -77,10 +84,12 @@ pub(super) fn judge(model: Option<Model>, Executed { record, violation, .. }: &E
     if other.is_none() && record.states_checked > 0 {
         expectations.push(row("converges", within, record.states_checked, no_convergence));
     }
-    let first_micros = anomalies.iter().map(|anomaly| anomaly.at_micros).min();
+    let first = anomalies.iter().min_by_key(|anomaly| anomaly.at_micros);
     let signature = match violation {
-        Some(violation) if first_micros.is_none_or(|micros| violation.at_micros < micros) => Some(signature(violation)),
-        _ => first_micros.map(|_| NOT_LINEARIZABLE.to_string()),
+        Some(violation) if first.is_none_or(|first| violation.at_micros < first.at_micros) => {
+            Some(signature(violation))
+        }
+        _ => first.map(|first| first.kind.clone()),
     };
     anomalies.extend(violation.iter().map(|it| AnomalyFact {
         at_micros: it.at_micros,
@@ -100,14 +109,15 @@ pub(super) fn judge(model: Option<Model>, Executed { record, violation, .. }: &E
 
 impl Model {
     /// Its name for `storm check --model`.
-    pub(super) fn checked_as(self) -> ModelName {
-        match self {
+    pub(super) fn checked_as(self) -> Option<ModelName> {
+        Some(match self {
             Self::Register => ModelName::Register,
             Self::CasRegister => ModelName::CasRegister,
             Self::Counter => ModelName::Counter,
             Self::Set => ModelName::Set,
             Self::Queue => ModelName::Queue,
-        }
+            Self::Custom => return None,
+        })
     }
 }
 
@@ -126,8 +136,7 @@ fn search(journal: &journal::Journal) -> order::Judgement {
 
 /// Without an acknowledged change, the other checks prove nothing.
 fn progress(record: &Record) -> ExpectationFact {
-    let is_change = |call: &&Call| matches!(call.ended, Some((_, Ok(Reply::Done))));
-    let changes = record.calls.iter().filter(is_change).count() as u64;
+    let changes = record.acknowledged() as u64;
     ExpectationFact {
         name: "changes acknowledged".to_string(),
         demanded: ">= 1".to_string(),
@@ -138,7 +147,7 @@ fn progress(record: &Record) -> ExpectationFact {
     }
 }
 
-fn linearizability(model: Model, record: &Record) -> (ExpectationFact, Vec<AnomalyFact>) {
+fn linearizability(model: ModelName, record: &Record) -> (ExpectationFact, Vec<AnomalyFact>) {
     let replies = || record.calls.iter().filter_map(|call| call.ended.as_ref()?.1.as_ref().ok());
     let mut fact = ExpectationFact {
         name: "linearizable".to_string(),
@@ -152,7 +161,7 @@ fn linearizability(model: Model, record: &Record) -> (ExpectationFact, Vec<Anoma
         (fact.held, fact.note) = (Held::Vacuous, "no read was answered".to_string());
         return (fact, Vec::new());
     }
-    let options = Options { model: model.checked_as(), keys: KeyStyle::Field, failed_cas_differed: false, jobs: 1 };
+    let options = Options { model, keys: KeyStyle::Field, failed_cas_differed: false, jobs: 1 };
     let journal = journal::read(record.history().as_bytes(), &options).expect("the record is a valid history").journal;
     let judgement = search(&journal);
     if !judgement.failed_keys.is_empty() {
@@ -180,7 +189,14 @@ fn linearizability(model: Model, record: &Record) -> (ExpectationFact, Vec<Anoma
 /// What violations with one cause have in common.
 fn signature(Violation { kind, sentence, .. }: &Violation) -> String {
     match kind {
-        ViolationKind::NoRecovery | ViolationKind::NoConvergence | ViolationKind::WrongReply => kind.name().to_string(),
+        ViolationKind::NoRecovery
+        | ViolationKind::NoConvergence
+        | ViolationKind::WrongReply
+        | ViolationKind::Abort
+        | ViolationKind::Exit
+        | ViolationKind::Deadlock
+        | ViolationKind::EndlessLoop => kind.name().to_string(),
+        ViolationKind::NotSimulated { rule } => rule.to_string(),
         ViolationKind::Panic { location } => format!("{PANICKED_AT}{location}"),
         // The system supplies the text, in which names, counts and lists vary.
         ViolationKind::Invariant | ViolationKind::Start => {

@@ -1,7 +1,7 @@
 //! A user's system in the simulator.
 //!
 //! ```text
-//!   Scenario ─▶ execute (nodes, clients, record) ─▶ judge ─▶ report ─▶ Run ─▶ campaign, shrink ─▶ command_line
+//!   Scenario ─▶ supervise: execute (nodes, clients, recovery, record) ─▶ judge ─▶ report ─▶ Run ─▶ campaign, shrink ─▶ command_line
 //! ```
 
 mod aimed;
@@ -9,45 +9,49 @@ mod campaign;
 mod clients;
 mod command_line;
 mod convergence;
+mod custom;
 mod execute;
 mod exit;
 mod judge;
 mod losses;
 mod nodes;
 mod record;
+mod recovery;
 mod report;
+mod run;
 mod shrink;
+mod supervise;
+mod uncovered;
 
 use std::marker::PhantomData;
 use std::ops::RangeInclusive;
-use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use std::{fs, io};
 
-use reports::facts::{RunFacts, Verdict};
-use serde_json::{Value, json};
-use stormglass_runtime::{Event, Recording};
+use reports::facts::Verdict;
 
 pub use self::campaign::{CampaignResults, Cause, Limits};
 use self::campaign::{Runners, SystemCampaign};
-use self::execute::{Executed, execute};
+pub use self::run::Run;
+use self::supervise::Keep;
 use crate::campaign::{Bounds, Driver, FolderError};
 use crate::declared::Declared;
 use crate::errors::ScenarioError;
 use crate::generate::{generate, generator};
-use crate::load::{Subject, Twin};
 use crate::scenario::{NODES_MAX, Scenario};
 use crate::system::{System, Workload};
 
 /// How long a failing test shrinks its scenario.
 const TEST_SHRINK_TIME: Duration = Duration::from_secs(20);
 
-/// The most notes in the text report.
-const NOTES_SHOWN_MAX: usize = 12;
-
-/// The most events of a run that are compared with those of its repetition.
-const EVENTS_COMPARED_MAX: usize = 2_000_000;
+/// Where a test saves the failure of a seed: below Cargo's target directory, if the program is there.
+fn failure_directory(seed: u64) -> PathBuf {
+    let program = std::env::current_exe().unwrap_or_default();
+    let target = program.ancestors().find(|folder| folder.join("CACHEDIR.TAG").exists());
+    let test = std::thread::current().name().unwrap_or("test").replace("::", "-");
+    target.map_or("out".into(), |target| target.join("stormglass")).join(test).join(format!("seed-{seed}"))
+}
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -127,63 +131,11 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
 
     /// Runs a scenario with its seed.
     pub fn run(scenario: &Scenario) -> Run {
-        Self::run_logging(scenario, true)
-    }
-
-    /// A run without messages on its page, and without notes about power losses.
-    fn run_quickly(scenario: &Scenario) -> Run {
-        Self::run_logging(scenario, false)
-    }
-
-    fn run_logging(scenario: &Scenario, is_detailed: bool) -> Run {
-        let began = Instant::now();
-        let executed = execute::<S, W>(scenario, is_detailed, Recording::default());
-        let model = W::LINEARIZABLE.then_some(W::MODEL);
-        let mut judged = judge::judge(model, &executed);
-        let run_twin = |Twin { load, faults, check, .. }| {
-            let twin = Scenario { load, faults, expect: vec![check], ..scenario.clone() };
-            execute::<S, W>(&twin, false, Recording::default()).record.load
-        };
-        let subject = Subject {
-            load: &scenario.load,
-            faults: &scenario.faults,
-            duration_micros: scenario.duration_micros,
-            per_second: scenario.operations_per_second,
-            timeout_micros: scenario.timeout_micros,
-            record: &executed.record.load,
-            run_twin: &run_twin,
-        };
-        for check in &scenario.expect {
-            judged.add(check.judge(&subject), scenario.duration_micros);
-        }
-        let signature = judged.signature.clone();
-        let facts = report::facts((scenario, model), &executed, judged, began.elapsed().as_micros() as u64);
-        Run { scenario: scenario.clone(), facts, signature, executed }
+        supervise::run::<S, W>(scenario, Keep::Details, false)
     }
 
     fn campaign<'s>() -> SystemCampaign<'s> {
-        let runners =
-            Runners { generate: Self::generate, run: Self::run_quickly, search: Self::search, events: Self::events };
-        SystemCampaign::new(runners, S::SOMETIMES)
-    }
-
-    /// The events of a run, as text.
-    fn events(scenario: &Scenario) -> Vec<String> {
-        let events = Arc::<Mutex<Vec<String>>>::default();
-        let kept = events.clone();
-        let each = move |event: &Event<'_>| {
-            let mut kept = locked(&kept);
-            if kept.len() < EVENTS_COMPARED_MAX {
-                kept.push(event.to_string());
-            }
-        };
-        execute::<S, W>(scenario, false, Recording { last: 0, each: Some(Box::new(each)) });
-        std::mem::take(&mut *locked(&events))
-    }
-
-    /// The run of a generated scenario, or the first that fails with more faults aimed at its probes.
-    fn search(scenario: &Scenario) -> Run {
-        aimed::search(scenario, Self::run_quickly, S::FAULTS)
+        SystemCampaign::new(Runners { generate: Self::generate, run: supervise::run::<S, W> }, S::SOMETIMES)
     }
 
     /// Runs the scenario that each seed generates.
@@ -208,98 +160,30 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
     fn shrink_with_jobs(scenario: &Scenario, time: Duration, jobs: Option<usize>) -> Run {
         let jobs = jobs.unwrap_or_else(Driver::default_jobs);
         let bounds = Bounds { runs: u64::MAX, deadline: Instant::now().checked_add(time), jobs };
-        Self::run(&crate::campaign::shrink(&Self::campaign().without_replays(), scenario.clone(), &bounds))
+        let run = Self::run(&crate::campaign::shrink(&Self::campaign().without_replays(), scenario.clone(), &bounds));
+        // While it shrinks a hang, the watchdog may take a slow run for one.
+        if run.verdict() == Verdict::Fails || run.scenario == *scenario { run } else { Self::run(scenario) }
     }
 
     /// A test: runs the scenario that each seed generates.
     ///
     /// # Panics
     ///
-    /// A run fails, or none proves anything. The message has the report and the shrunk scenario.
+    /// A run fails, or none proves anything. The message has the report, the shrunk scenario, and the path of its timeline page.
     #[track_caller]
     pub fn assert_holds(seeds: RangeInclusive<u64>) {
         let campaign = Self::fuzz(&Limits::seeds(seeds));
         if let Some(Cause { scenario, sentence, .. }) = campaign.causes.first() {
             let run = Self::shrink(scenario, TEST_SHRINK_TIME);
-            panic!("seed {}: {sentence}\n\n{}\n{}", scenario.seed, run.text(), run.scenario.to_yaml());
+            let directory = failure_directory(scenario.seed);
+            let saved = match run.save(&directory) {
+                Ok(()) => format!("timeline: {}", directory.join("report.html").display()),
+                Err(error) => format!("cannot write to {}: {error}", directory.display()),
+            };
+            panic!("seed {}: {sentence}\n\n{}\n{}\n{saved}", scenario.seed, run.text(), run.scenario.to_yaml());
         }
+        print!("{}", uncovered::text(&campaign.uncovered));
         assert!(campaign.never_hit.is_empty(), "no run hit {:?}", campaign.never_hit);
         assert!(campaign.verdict() == Verdict::Holds, "all {} runs were {}", campaign.runs, campaign.verdict());
-    }
-}
-
-/// One run of a scenario.
-pub struct Run {
-    scenario: Scenario,
-    facts: RunFacts,
-    signature: Option<String>,
-    executed: Executed,
-}
-
-impl Run {
-    /// What was run.
-    pub fn scenario(&self) -> &Scenario {
-        &self.scenario
-    }
-
-    /// Its verdict.
-    pub fn verdict(&self) -> Verdict {
-        self.facts.verdict
-    }
-
-    /// Its results: expectations, faults, anomalies and counters.
-    pub fn facts(&self) -> &RunFacts {
-        &self.facts
-    }
-
-    /// The report for a terminal.
-    pub fn text(&self) -> String {
-        reports::text(&self.facts, reports::Style::default()) + &self.last_notes(NOTES_SHOWN_MAX)
-    }
-
-    /// Sentences that may explain the result. The faults that never started come first. What power losses undid, and failed actions and
-    /// shutdowns, follow in order of time, up to the first anomaly.
-    pub fn notes(&self) -> Vec<String> {
-        let Executed { record, violation, .. } = &self.executed;
-        let mut notes = Vec::new();
-        if violation.is_none() {
-            let has_started = |place: &usize| record.faults.iter().any(|(started, _)| started == place);
-            let unused = (0..self.scenario.faults.len()).filter(|place| !has_started(place));
-            notes.extend(unused.map(|place| format!("faults[{place}] never started")));
-        }
-        let end_micros = self.facts.anomalies.first().map_or(u64::MAX, |anomaly| anomaly.at_micros);
-        let timed = record.notes.iter().filter(|(micros, _)| *micros <= end_micros);
-        notes.extend(timed.map(|(micros, text)| format!("{:.3} s: {text}", *micros as f64 / 1e6)));
-        notes
-    }
-
-    fn last_notes(&self, count: usize) -> String {
-        let notes = self.notes();
-        let last = notes[notes.len().saturating_sub(count)..].iter();
-        last.map(|note| reports::wrapped(&format!("note:     {note}")) + "\n").collect()
-    }
-
-    fn json(&self) -> Value {
-        let mut json = json!(self.facts);
-        json["notes"] = json!(self.notes());
-        json
-    }
-
-    /// Writes `report.html`, `report.json`, `history.jsonl` and `scenario.yaml` to a directory, which is created if need be.
-    pub fn save(&self, directory: &Path) -> io::Result<()> {
-        let detail = report::detail(&self.scenario, &self.facts, &self.executed);
-        let replay = command_line::replay_command(Some(&directory.join("scenario.yaml")));
-        let page = reports::run_page_with_load(&self.facts, &detail, Some(&replay), &self.executed.record.load.facts())
-            .map_err(io::Error::other)?;
-        fs::create_dir_all(directory)?;
-        fs::write(directory.join("report.html"), page)?;
-        fs::write(directory.join("report.json"), serde_json::to_string_pretty(&self.json())? + "\n")?;
-        fs::write(directory.join("history.jsonl"), self.executed.record.history())?;
-        fs::write(directory.join("scenario.yaml"), self.scenario.to_yaml())
-    }
-
-    /// The signature and the sentence of its first anomaly.
-    fn failure(&self) -> Option<(String, String)> {
-        self.signature.clone().zip(self.facts.anomalies.first().map(|anomaly| anomaly.sentence.clone()))
     }
 }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use stormglass_runtime::{DiskCopy, DiskSettings, NodeSettings, SimulatedNode, Survival};
-use stormglass_world::NodeId;
+use stormglass_world::{NodeId, probe};
 use tokio::sync::Notify;
 
 use super::record::Record;
@@ -79,8 +79,9 @@ struct Inner<S: System> {
     serving: Mutex<BTreeMap<NodeId, Serving<S>>>,
     claimed: Mutex<BTreeSet<NodeId>>,
     rotted: Mutex<BTreeSet<NodeId>>,
-    /// Takes the notes, if the run is reported in detail.
-    record: Option<Arc<Mutex<Record>>>,
+    record: Arc<Mutex<Record>>,
+    /// Whether notes are taken.
+    is_detailed: bool,
 }
 
 impl<S: System> Clone for Nodes<S> {
@@ -90,23 +91,23 @@ impl<S: System> Clone for Nodes<S> {
 }
 
 impl<S: System> Nodes<S> {
-    pub(super) fn new(run: Arc<RunState>, scenario: &Scenario, record: Option<Arc<Mutex<Record>>>) -> Self {
+    pub(super) fn new(run: Arc<RunState>, scenario: &Scenario, record: Arc<Mutex<Record>>, is_detailed: bool) -> Self {
         let disk = DiskSettings { sync: latency(scenario.sync_latency), ..DiskSettings::default() };
         let machine = |node: &NodeId| (*node, run.simulator.node(*node, NodeSettings { disk, ..Default::default() }));
         let (machines, system) = (run.nodes.iter().map(machine).collect(), S::default());
         let (serving, claimed, rotted) = Default::default();
-        Self(Arc::new(Inner { system, run, machines, serving, claimed, rotted, record }))
+        Self(Arc::new(Inner { system, run, machines, serving, claimed, rotted, record, is_detailed }))
     }
 
     pub(super) fn note(&self, text: impl FnOnce() -> String) {
-        if let Some(record) = &self.0.record {
-            locked(record).notes.push((self.0.run.simulator.now_micros(), text()));
+        if self.0.is_detailed {
+            locked(&self.0.record).notes.push((self.0.run.simulator.now_micros(), text()));
         }
     }
 
     fn cut_power(&self, node: NodeId) {
         let machine = self.machine(node);
-        let before = self.0.record.is_some().then(|| machine.disk().contents());
+        let before = self.0.is_detailed.then(|| machine.disk().contents());
         machine.power_loss(Survival::Random);
         for loss in before.map(|before| losses::describe(&before, &machine.disk().contents())).unwrap_or_default() {
             self.note(|| format!("the power loss of {node} {loss}"));
@@ -132,7 +133,12 @@ impl<S: System> Nodes<S> {
     /// Performs a maintenance action.
     pub(super) async fn act(&self, node: NodeId, action: &'static str) -> Result<(), Error> {
         let (serving, nodes) = (self.serving(node).ok_or("the node is down")?, self.clone());
-        serving.call(async move |node| nodes.0.system.act(&node, action).await).await
+        serving
+            .call(async move |node| {
+                probe(action);
+                nodes.0.system.act(&node, action).await
+            })
+            .await
     }
 
     async fn serve(self, host: Host, process: Process) {
@@ -205,6 +211,8 @@ impl<S: System> Machines for Nodes<S> {
             Power::Kept => _ = self.machine(node).kill(),
         }
         locked(&self.0.serving).remove(&node);
+        let record = &mut *locked(&self.0.record);
+        record.crashes.push((record.lines.len(), node));
         1
     }
 

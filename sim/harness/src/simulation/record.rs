@@ -2,12 +2,15 @@
 //!
 //! Its history has Jepsen's JSON format, which is the checker's input and which `storm check` reads too.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
 use reports::facts::FaultFact;
 use serde_json::{Value, json};
 use stormglass_world::NodeId;
 
 use crate::load::{Attempt, Ending, Episode, LoadRecord};
-use crate::system::{Error, Operation, Reply, Request};
+use crate::system::{CustomModel, Error, Operation, Reply, Request};
 
 /// One operation, as its client saw it.
 #[derive(Debug, Clone, Hash)]
@@ -19,9 +22,12 @@ pub(super) struct Call {
     pub(super) operation: Operation,
     pub(super) invoked_micros: u64,
     pub(super) ended: Option<(u64, Result<Reply, Error>)>,
+    /// Only of a custom workload.
+    pub(super) request_text: Option<String>,
+    pub(super) reply_text: Option<String>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct Record {
     pub(super) probes: stormglass_runtime::ProbeHits,
     pub(super) calls: Vec<Call>,
@@ -37,18 +43,48 @@ pub(super) struct Record {
     pub(super) load: LoadRecord,
     pub(super) actions_done: u64,
     pub(super) actions_failed: u64,
+    /// Whether each action that ended has ever succeeded.
+    pub(super) actions: BTreeMap<String, bool>,
     /// What else may explain a failure, and when it happened.
     pub(super) notes: Vec<(u64, String)>,
+    /// Only of a custom workload.
+    pub(super) model: Option<Arc<dyn CustomModel>>,
+    /// Each end of a process, after so many lines.
+    pub(super) crashes: Vec<(usize, NodeId)>,
+    /// What the system did that the verdict does not cover.
+    pub(super) escapes: BTreeSet<String>,
+    pub(super) has_read_wall_clock: bool,
+    /// The nodes were asked for their states, and have none.
+    pub(super) has_no_states: bool,
+    /// The calls from this one on are the final requests.
+    workload_calls: Option<usize>,
 }
 
 impl Record {
-    pub(super) fn invoke(&mut self, call: Call) -> usize {
+    pub(super) fn end_workload(&mut self) {
+        self.workload_calls = Some(self.calls.len());
+    }
+
+    /// The changes, or custom requests, that succeeded before the final requests.
+    pub(super) fn acknowledged(&self) -> usize {
+        self.calls.iter().take(self.workload_calls.unwrap_or(usize::MAX)).filter(|call| call.is_acknowledged()).count()
+    }
+
+    pub(super) fn invoke(&mut self, mut call: Call) -> usize {
+        if let (Some(model), Request::Custom { row }) = (&self.model, call.operation.request) {
+            call.request_text = Some(model.request_text(row));
+        }
         self.lines.push((self.calls.len(), false));
         self.calls.push(call);
         self.calls.len() - 1
     }
 
     pub(super) fn complete(&mut self, call: usize, micros: u64, result: Result<Reply, Error>) {
+        if let (Some(model), Request::Custom { row }, Ok(_)) =
+            (&self.model, self.calls[call].operation.request, &result)
+        {
+            self.calls[call].reply_text = Some(model.reply_text(row));
+        }
         self.lines.push((call, true));
         self.calls[call].ended = Some((micros, result));
     }
@@ -59,6 +95,10 @@ impl Record {
 }
 
 impl Call {
+    pub(super) fn is_acknowledged(&self) -> bool {
+        matches!(self.ended, Some((_, Ok(Reply::Done))))
+    }
+
     pub(super) fn attempt(&self) -> Option<Attempt> {
         let (micros, result) = self.ended.as_ref()?;
         let ending = match result {
@@ -72,7 +112,7 @@ impl Call {
     }
 
     /// The function's name in a history, and its argument.
-    pub(super) fn request(&self) -> (&'static str, Value) {
+    pub(super) fn request(&self) -> (&str, Value) {
         match self.operation.request {
             Request::Read => ("read", Value::Null),
             Request::Write(value) => ("write", value.into()),
@@ -80,13 +120,22 @@ impl Call {
             Request::Add(value) => ("add", value.into()),
             Request::Enqueue(value) => ("enqueue", value.into()),
             Request::Dequeue => ("dequeue", Value::Null),
+            Request::Custom { .. } => {
+                let text = self.request_text.as_deref().unwrap_or_default();
+                let (name, rest) = text.split_at(text.find(['(', ' ']).unwrap_or(text.len()));
+                if name.starts_with(char::is_alphabetic) {
+                    (name, Some(rest.trim()).filter(|rest| !rest.is_empty()).into())
+                } else {
+                    ("request", text.into())
+                }
+            }
         }
     }
 
     /// What it returned, if anything.
     pub(super) fn returned(&self) -> Option<Value> {
         match self.ended.as_ref()?.1.as_ref().ok()? {
-            Reply::Done => None,
+            Reply::Done => self.reply_text.as_deref().map(Value::from),
             Reply::Value(value) => Some(json!(value)),
             Reply::Values(values) => Some(json!(values)),
         }

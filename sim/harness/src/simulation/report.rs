@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use reports::detail::{MessageFact, MessagesFact, OperationFact, OutcomeFact};
 use reports::facts::{BucketFact, CounterFact, KindFact, PhaseFact, speed_ratio};
 use reports::{RunDetail, RunFacts};
+use serde_json::Value;
 use stormglass_runtime::{MessageLog, SeenMessage};
 
 use super::execute::Executed;
@@ -58,7 +59,10 @@ pub(super) fn facts(
 }
 
 fn about(scenario: &Scenario, model: Option<Model>) -> String {
-    let checked = model.map(|model| format!("Each key is checked as a {}.", model.checked_as().name()));
+    let checked = model.map(|model| match model.checked_as() {
+        Some(model) => format!("Each key is checked as a {}.", model.name()),
+        None => "Each key is checked against the workload's own model.".to_string(),
+    });
     let mut about = checked.unwrap_or_else(|| "The history need not be linearizable.".to_string());
     if !scenario.settings.is_empty() {
         let settings: Vec<String> = scenario.settings.iter().map(|(name, value)| format!("{name} = {value}")).collect();
@@ -67,11 +71,14 @@ fn about(scenario: &Scenario, model: Option<Model>) -> String {
     about
 }
 
+/// A text without its quotes.
+fn plain(value: Value) -> String {
+    if let Value::String(text) = value { text } else { value.to_string() }
+}
+
 fn outcome(call: &Call) -> OutcomeFact {
     match &call.ended {
-        Some((_, Ok(_))) => {
-            OutcomeFact::Ok { value: call.returned().filter(|value| !value.is_null()).map(|value| value.to_string()) }
-        }
+        Some((_, Ok(_))) => OutcomeFact::Ok { value: call.returned().filter(|value| !value.is_null()).map(plain) },
         Some((_, Err(error))) if error.may_have_applied => OutcomeFact::Unknown { reason: error.message.clone() },
         Some((_, Err(error))) => OutcomeFact::Fail { reason: error.message.clone() },
         None => OutcomeFact::Unknown { reason: "never completed".to_string() },
@@ -149,7 +156,7 @@ pub(super) fn detail(scenario: &Scenario, facts: &RunFacts, executed: &Executed)
             key: call.key(),
             kind: kind.to_string(),
             consistency: String::new(),
-            written: (!argument.is_null()).then(|| argument.to_string()),
+            written: (!argument.is_null()).then(|| plain(argument)),
             outcome: outcome(call),
             invoked_micros: call.invoked_micros,
             completed_micros: call.ended.as_ref().map(|(micros, _)| *micros),

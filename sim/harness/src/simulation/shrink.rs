@@ -43,8 +43,7 @@ fn edits(run: &Run) -> Vec<Scenario> {
     add(&|it| it.faults.truncate(count / 2));
     add(&|it| drop(it.faults.drain(..count / 2)));
     (0..count).for_each(|place| add(&|it| drop(it.faults.remove(place))));
-    for (place, fault) in run.executed.record.faults.iter().rev().filter(|(_, fault)| fault.at_micros <= failed_micros)
-    {
+    for (place, fault) in run.data.faults.iter().rev().filter(|(_, fault)| fault.at_micros <= failed_micros) {
         if matches!(scenario.faults[*place].times, Start::Every { .. }) {
             add(&|it| it.faults[*place].times = Start::At { micros: fault.at_micros });
         }
@@ -57,6 +56,8 @@ fn edits(run: &Run) -> Vec<Scenario> {
     add(&|it| drop(it.actions.drain(..actions / 2)));
     (0..actions.min(ACTIONS_TRIED_MAX)).for_each(|place| add(&|it| _ = it.actions.remove(place)));
     scenario.settings.keys().for_each(|name| add(&|it| _ = it.settings.remove(name)));
+    add(&|scenario| scenario.quiet_micros = 0);
+    add(&|scenario| scenario.burst_micros = 0);
     add(&|it| it.loss_ppm = 0);
     add(&|it| it.duplicate_ppm = 0);
     add(&|it| {

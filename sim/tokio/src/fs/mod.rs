@@ -10,7 +10,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
 
 use stormglass_harness::runtime::SimulatedDisk;
-use stormglass_harness::world::{Access, Disk as _, DiskError, DiskErrorKind, World as _};
+use stormglass_harness::world::{Access, Disk as _, DiskError, DiskErrorKind, World as _, probe};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 pub use self::directory::{DirEntry, ReadDir, create_dir, create_dir_all, read_dir};
@@ -141,6 +141,7 @@ pub async fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<u6
 
 /// Renames a file, and replaces `to` if it exists.
 pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
+    probe("a file is renamed");
     let (from, to) = (absolute(from)?, absolute(to)?);
     match disk()?.rename(&from, &to).await {
         Err(error) if error.kind == DiskErrorKind::IsADirectory && metadata(&from).await?.is_dir() => {
@@ -157,6 +158,7 @@ pub async fn hard_link(existing: impl AsRef<Path>, link: impl AsRef<Path>) -> io
 
 /// Removes a name of a file.
 pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
+    probe("a file is removed");
     disk()?.remove(&absolute(path)?).await.map_err(io_error)
 }
 

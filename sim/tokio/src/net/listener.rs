@@ -46,8 +46,10 @@ impl TcpListener {
         loop {
             let stream = ready!(locked(&self.listener).poll_accept(context));
             if stream.peer() == own || !self.local.ip().is_loopback() {
-                let remote = SocketAddr::new(ip_of(stream.peer()), locked(&self.process.ports).ephemeral());
-                let local = SocketAddr::new(ip_of(own), self.local.port());
+                // `Host::connect` has no port.
+                let remote = stream.origin().unwrap_or(SocketAddr::new(ip_of(stream.peer()), 0));
+                let ip = if remote.ip().is_loopback() { remote.ip() } else { ip_of(own) };
+                let local = SocketAddr::new(ip, self.local.port());
                 return Poll::Ready(Ok((TcpStream::new(&self.process, stream, local, remote), remote)));
             }
         }

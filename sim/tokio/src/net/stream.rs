@@ -13,12 +13,12 @@ use std::time::Duration;
 use stormglass_harness::world::{Peer, World as _};
 use stormglass_harness::{Rng, Stream};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::task::coop;
 
 use super::address::{ToSocketAddrs, ip_of, peer_at};
 use crate::current::{Process, locked};
 
 const SHORT_READ_ONE_IN: u64 = 16;
-const PEEK_BYTES: usize = 4_096;
 
 /// Like `tokio::net::TcpStream`.
 #[derive(Debug)]
@@ -31,8 +31,6 @@ pub struct TcpStream {
 #[derive(Debug)]
 struct Socket {
     stream: Stream,
-    /// Taken from the stream, and not yet read.
-    peeked: Vec<u8>,
     rng: Rng,
     is_nodelay: bool,
     /// Whether the last write found the buffer full.
@@ -40,26 +38,14 @@ struct Socket {
 }
 
 impl Socket {
-    fn poll_peek(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        if self.peeked.is_empty() {
-            let mut bytes = [0; PEEK_BYTES];
-            let mut buffer = ReadBuf::new(&mut bytes);
-            ready!(Pin::new(&mut self.stream).poll_read(context, &mut buffer))?;
-            self.peeked.extend_from_slice(buffer.filled());
-        }
-        Poll::Ready(Ok(()))
-    }
-
     fn poll_read(&mut self, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let is_short = self.rng.chance(1, SHORT_READ_ONE_IN);
-        if self.peeked.is_empty() && !is_short {
-            return Pin::new(&mut self.stream).poll_read(context, buffer);
-        }
-        ready!(self.poll_peek(context))?;
-        let most = self.peeked.len().min(buffer.remaining());
-        let length = if is_short && most > 1 { self.rng.within(1..most as u64) as usize } else { most };
-        buffer.put_slice(self.peeked.drain(..length).as_slice());
-        Poll::Ready(Ok(()))
+        self.stream.poll_take(context, |arrived| {
+            let most = arrived.len().min(buffer.remaining());
+            let is_short = most > 1 && self.rng.chance(1, SHORT_READ_ONE_IN);
+            let length = if is_short { self.rng.within(1..most as u64) as usize } else { most };
+            buffer.put_slice(&arrived[..length]);
+            length
+        })
     }
 
     fn poll_write(&mut self, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
@@ -73,6 +59,14 @@ impl Socket {
     }
 }
 
+/// Charges a poll to the task's budget, as tokio's sockets do, so that the task can be preempted there.
+fn budgeted<T>(context: &mut Context<'_>, poll: impl FnOnce(&mut Context<'_>) -> Poll<T>) -> Poll<T> {
+    let unit = ready!(coop::poll_proceed(context));
+    let result = ready!(poll(context));
+    unit.made_progress();
+    Poll::Ready(result)
+}
+
 /// The result of a poll that must not wait.
 fn now_or_never<T>(poll: impl FnOnce(&mut Context<'_>) -> Poll<io::Result<T>>) -> io::Result<T> {
     match poll(&mut Context::from_waker(Waker::noop())) {
@@ -84,7 +78,7 @@ fn now_or_never<T>(poll: impl FnOnce(&mut Context<'_>) -> Poll<io::Result<T>>) -
 impl TcpStream {
     pub(super) fn new(process: &Process, stream: Stream, local: SocketAddr, remote: SocketAddr) -> Self {
         let rng = process.world.rng(&format!("stream {} {}", local.port(), remote.port()));
-        let socket = Socket { stream, peeked: Vec::new(), rng, is_nodelay: false, is_full: false };
+        let socket = Socket { stream, rng, is_nodelay: false, is_full: false };
         Self { socket: Mutex::new(socket), local, remote }
     }
 
@@ -105,12 +99,13 @@ impl TcpStream {
         let Peer::Node(node) = peer_at(remote.ip(), process.peer())? else {
             return Err(crate::unsupported("a connection to a client"));
         };
-        let stream = process.world.connect(node, remote.port()).await?;
-        let local = SocketAddr::new(ip_of(process.peer()), locked(&process.ports).ephemeral());
+        let ip = if remote.ip().is_loopback() { remote.ip() } else { ip_of(process.peer()) };
+        let local = SocketAddr::new(ip, locked(&process.ports).ephemeral());
+        let stream = process.world.connect_from(Some(local), node, remote.port()).await?;
         Ok(Self::new(process, stream, local, remote))
     }
 
-    /// This end's address. The two ends do not agree on the port of the one that connected.
+    /// This end's address.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
         Ok(self.local)
     }
@@ -131,18 +126,27 @@ impl TcpStream {
         Ok(locked(&self.socket).is_nodelay)
     }
 
+    /// Probes the peer whenever nothing was sent for `idle`. It stands for socket2's `set_tcp_keepalive`, which needs a real socket.
+    pub fn set_keepalive(&self, idle: Option<Duration>) -> io::Result<()> {
+        locked(&self.socket).stream.set_keepalive(idle);
+        Ok(())
+    }
+
     /// Reads without removing the bytes.
     pub async fn peek(&self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.readable().await?;
-        let peeked = &locked(&self.socket).peeked;
-        let length = peeked.len().min(buffer.len());
-        buffer[..length].copy_from_slice(&peeked[..length]);
+        let mut length = 0;
+        let mut copy = |arrived: &[u8]| {
+            length = arrived.len().min(buffer.len());
+            buffer[..length].copy_from_slice(&arrived[..length]);
+            0
+        };
+        coop::cooperative(poll_fn(|context| locked(&self.socket).stream.poll_take(context, &mut copy))).await?;
         Ok(length)
     }
 
     /// Waits until bytes or the end of the stream have arrived.
     pub async fn readable(&self) -> io::Result<()> {
-        poll_fn(|context| locked(&self.socket).poll_peek(context)).await
+        self.peek(&mut []).await.map(drop)
     }
 
     /// Waits until another write is worth trying.
@@ -207,7 +211,7 @@ macro_rules! reader {
     ($($reader:ty),*) => {$(
         impl AsyncRead for $reader {
             fn poll_read(self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-                locked(&self.socket).poll_read(context, buffer)
+                budgeted(context, |context| locked(&self.socket).poll_read(context, buffer))
             }
         }
     )*};
@@ -217,7 +221,7 @@ macro_rules! writer {
     ($($writer:ty),*) => {$(
         impl AsyncWrite for $writer {
             fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-                locked(&self.socket).poll_write(context, bytes)
+                budgeted(context, |context| locked(&self.socket).poll_write(context, bytes))
             }
 
             fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {

@@ -14,6 +14,7 @@ use std::sync::{Arc, Mutex, Weak};
 use bytes::{Buf as _, Bytes};
 use stormglass_harness::world::{ClusterWorld as _, Network as _, Tasks as _, World as _};
 use tokio::sync::Notify;
+use tokio::task::coop;
 
 use super::address::{ToSocketAddrs, ip_of, own_address, peer_at};
 use crate::current::{Process, locked};
@@ -103,7 +104,9 @@ impl UdpSocket {
 
     /// Sends a datagram of at most 65,507 bytes. It may be lost, delayed, duplicated or reordered.
     pub async fn send_to(&self, payload: &[u8], target: impl ToSocketAddrs) -> io::Result<usize> {
-        self.try_send_to(payload, first(&target)?)
+        let target = first(&target)?;
+        coop::consume_budget().await;
+        self.try_send_to(payload, target)
     }
 
     /// The same; sending never waits.
@@ -118,7 +121,7 @@ impl UdpSocket {
 
     /// Sends to the address that it is connected to.
     pub async fn send(&self, payload: &[u8]) -> io::Result<usize> {
-        self.try_send_to(payload, self.peer_addr()?)
+        self.send_to(payload, self.peer_addr()?).await
     }
 
     /// Receives a datagram. What does not fit is lost.
@@ -142,6 +145,7 @@ impl UdpSocket {
 
     /// Waits until a datagram has arrived.
     pub async fn readable(&self) -> io::Result<()> {
+        coop::consume_budget().await;
         while locked(&self.inbox.datagrams).is_empty() {
             self.inbox.arrived.notified().await;
         }

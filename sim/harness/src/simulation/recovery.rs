@@ -1,0 +1,95 @@
+//! What a system must do once all faults have healed. Each step may take a minute.
+//!
+//! ```text
+//!   every key is read ─▶ all nodes serve ─▶ they converge
+//!   with a quiet period, then:  a change succeeds ─▶ no requests ─▶ they converge ─▶ every key is read
+//! ```
+
+use super::clients::{Clients, RECOVERY_MICROS, Session};
+use super::{convergence, locked};
+use crate::host::ViolationKind;
+use crate::system::{Model, Reply, Request, System, Workload};
+
+const RETRY_MICROS: u64 = 50_000;
+const START_POLL_MICROS: u64 = 100_000;
+
+/// The timeout of the final requests doubles up to this, so that a slow system is not taken for a dead one.
+const PATIENCE_MICROS_MAX: u64 = RECOVERY_MICROS / 4;
+
+/// `None` if it has ended early: with a violation, or because too many disks have rotted.
+pub(super) async fn check<S: System, W: Workload<S>>(clients: &Clients<S, W>) -> Option<()> {
+    let session = &mut clients.session(clients.scenario.clients);
+    locked(&clients.record).end_workload();
+    let is_readable = read_everything(clients, session).await;
+    await_nodes(clients).await?;
+    convergence::check(clients).await;
+    is_readable.filter(|()| clients.scenario.quiet_micros > 0)?;
+    // A system may be read-only, or refuse some keys. Which of its own requests must succeed is not known.
+    let changed =
+        locked(&clients.record).calls.iter().rfind(|call| call.is_acknowledged()).map(|call| call.operation.key);
+    if let Some(key) = changed.filter(|_| W::MODEL != Model::Custom) {
+        insist(clients, session, key, "changed", |_| clients.plain_change()).await?;
+    }
+    clients.run.simulator.sleep_micros(clients.scenario.quiet_micros).await;
+    convergence::check(clients).await;
+    read_everything(clients, session).await
+}
+
+/// Reads every key, so that a lost write shows in the history. A queue is drained.
+async fn read_everything<S: System, W: Workload<S>>(clients: &Clients<S, W>, session: &mut Session) -> Option<()> {
+    for key in 0..clients.scenario.keys {
+        // A queue that returns more values than were enqueued has already failed the check.
+        let dequeues_max = locked(&clients.record).calls.len();
+        for _ in 0..=dequeues_max {
+            let reply = insist(clients, session, key, "read", |session| clients.final_request(session, key)).await?;
+            if W::MODEL != Model::Queue || reply == Reply::Value(None) {
+                break;
+            }
+        }
+        locked(&clients.record).keys_recovered += 1;
+    }
+    Some(())
+}
+
+/// Sends requests until one succeeds.
+async fn insist<S: System, W: Workload<S>>(
+    clients: &Clients<S, W>,
+    session: &mut Session,
+    key: u64,
+    verb: &str,
+    draw: impl Fn(&mut Session) -> Request,
+) -> Option<Reply> {
+    let Clients { run, nodes, .. } = clients;
+    let deadline = run.simulator.now_micros() + RECOVERY_MICROS;
+    loop {
+        let request = draw(session);
+        match clients.call(session, key, request).await {
+            Ok(reply) => return Some(reply),
+            Err(_) if run.simulator.now_micros() < deadline => {
+                session.timeout_micros =
+                    PATIENCE_MICROS_MAX.min(2 * session.timeout_micros).max(session.timeout_micros);
+                run.simulator.sleep_micros(RETRY_MICROS).await;
+            }
+            // No majority of sound copies is left.
+            Err(_) if 2 * nodes.rotted().len() >= run.nodes.len() => return None,
+            Err(error) => {
+                let sentence = format!("k{key} cannot be {verb} although all faults have healed: {}", error.message);
+                run.fail(ViolationKind::NoRecovery, sentence);
+                return None;
+            }
+        }
+    }
+}
+
+async fn await_nodes<S: System, W: Workload<S>>(Clients { run, nodes, .. }: &Clients<S, W>) -> Option<()> {
+    let deadline = run.simulator.now_micros() + RECOVERY_MICROS;
+    let rotted = nodes.rotted();
+    while let Some(node) = run.nodes.iter().find(|node| nodes.serving(**node).is_none() && !rotted.contains(node)) {
+        if run.simulator.now_micros() >= deadline {
+            run.fail(ViolationKind::Start, format!("{node} is still starting although all faults have healed"));
+            return None;
+        }
+        run.simulator.sleep_micros(START_POLL_MICROS).await;
+    }
+    run.nodes.iter().all(|node| nodes.serving(*node).is_some()).then_some(())
+}
