@@ -38,7 +38,7 @@ fn a_stream_delivers_a_megabyte_in_order_through_loss_and_a_partition() {
 }
 
 #[test]
-fn a_closed_port_refuses_and_a_crash_resets() {
+fn a_closed_port_refuses_and_a_kill_with_unread_bytes_resets() {
     run_sealed(1, async |simulator: Simulator| {
         let [one, two] = machines(&simulator);
         two.start(async |world: NodeWorld| {
@@ -47,7 +47,9 @@ fn a_closed_port_refuses_and_a_crash_resets() {
         });
         let client = one.start(async |world: NodeWorld| {
             let refused = world.connect(N2, 8).await.unwrap_err().kind();
-            (refused, world.connect(N2, 7).await.unwrap().read_u8().await.unwrap_err().kind())
+            let mut stream = world.connect(N2, 7).await.unwrap();
+            stream.write_u8(1).await.unwrap();
+            (refused, stream.read_u8().await.unwrap_err().kind())
         });
         simulator.sleep_micros(1_000_000).await;
         two.kill();
