@@ -11,8 +11,17 @@ use stormglass_harness::{Error, Host, NodeId, Rng, always, setting};
 
 use crate::Types;
 
-pub const ACTIONS: &[&str] =
-    &["elect", "heartbeat", "snapshot", "purge_log", "pause_ticks", "pause_heartbeats", "pause_elections", "inspect"];
+pub const ACTIONS: &[&str] = &[
+    "elect",
+    "heartbeat",
+    "snapshot",
+    "purge_log",
+    "pause_ticks",
+    "pause_heartbeats",
+    "pause_elections",
+    "inspect",
+    "initialize_others",
+];
 
 /// Forms the cluster, and then changes it now and then.
 pub async fn change_members(host: Host, raft: Raft<Types>) {
@@ -27,7 +36,7 @@ pub async fn change_members(host: Host, raft: Raft<Types>) {
         if setting("removes_nodes") {
             drop(add_and_remove(&host, &raft, voters, &mut rng).await);
         } else {
-            let _ = raft.change_membership(voters, true).await;
+            drop(change(&raft, ChangeMembers::ReplaceAllVoters(voters), true).await);
         }
     }
 }
@@ -39,20 +48,33 @@ async fn add_and_remove(host: &Host, raft: &Raft<Types>, chosen: BTreeSet<u64>, 
         raft.add_learner(node, EmptyNode {}, rng.chance(1, 2)).await?;
     }
     let others = &members(host) - &chosen;
-    let change = match rng.below(5) {
+    let request = match rng.below(5) {
         0 => ChangeMembers::AddVoterIds(chosen),
         1 => ChangeMembers::AddVoters(chosen.into_iter().map(|node| (node, EmptyNode {})).collect()),
         2 => ChangeMembers::RemoveVoters(others),
         3 => ChangeMembers::RemoveNodes(others),
         _ => ChangeMembers::ReplaceAllVoters(chosen),
     };
+    change(raft, request, rng.chance(1, 2)).await
+}
+
+/// A change that succeeds must have had its effect.
+async fn change(raft: &Raft<Types>, request: ChangeMembers<u64, EmptyNode>, retains: bool) -> Result<(), Error> {
+    let membership =
+        raft.change_membership(request.clone(), retains).await?.membership.expect("a change returns its membership");
     // Removing learners leaves a joint configuration as it is.
-    let keeps_voters = matches!(change, ChangeMembers::RemoveNodes(_));
-    let response = raft.change_membership(change, rng.chance(1, 2)).await?;
-    always(
-        "a change ends with one set of voters",
-        keeps_voters || response.membership.is_some_and(|it| it.get_joint_config().len() == 1),
-    );
+    let keeps_voters = matches!(request, ChangeMembers::RemoveNodes(_));
+    always("a change ends with one set of voters", keeps_voters || membership.get_joint_config().len() == 1);
+    let voters: BTreeSet<u64> = membership.voter_ids().collect();
+    let has_effect = match request {
+        ChangeMembers::AddVoterIds(added) => added.is_subset(&voters),
+        ChangeMembers::AddVoters(added) => added.keys().all(|node| voters.contains(node)),
+        ChangeMembers::RemoveVoters(removed) => removed.is_disjoint(&voters),
+        ChangeMembers::RemoveNodes(removed) => removed.iter().all(|node| membership.get_node(node).is_none()),
+        ChangeMembers::ReplaceAllVoters(new) => new == voters,
+        other => unreachable!("{other:?} is never drawn"),
+    };
+    always("a change of membership has its effect", has_effect);
     Ok(())
 }
 
@@ -67,6 +89,10 @@ pub async fn act(host: &Host, raft: &Raft<Types>, action: &str) -> Result<(), Er
         "heartbeat" => raft.trigger().heartbeat().await?,
         "snapshot" => raft.trigger().snapshot().await?,
         "purge_log" => raft.trigger().purge_log(u64::MAX - 1).await?,
+        "initialize_others" => {
+            let others = &members(host) - &[host.id().0.into()].into();
+            always("a node founds no cluster without itself", raft.initialize(others).await.is_err());
+        }
         "inspect" => inspect(raft).await?,
         _ => {
             switch(false);

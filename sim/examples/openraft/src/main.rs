@@ -15,7 +15,8 @@ use std::sync::{Arc, Mutex};
 use openraft::{Config, EmptyNode, LogId, Raft, SnapshotPolicy};
 use raft_parts::{Change, Invariants, Requests, locked};
 use stormglass_harness::{
-    Bytes, Error, Host, Model, NodeId, Operation, Reply, Request, Setting, Simulation, System, Workload, probe, setting,
+    Bytes, Error, Host, Model, NodeId, Operation, Reply, Request, Setting, Simulation, System, Value, Workload, json,
+    probe, setting,
 };
 use tokio::runtime::{Builder, RngSeed};
 
@@ -137,6 +138,27 @@ impl Workload<Cluster> for Registers {
             _ => return Err(Error::not_applied("not the leader")),
         }
         Ok(Reply::Value(store.read(operation.key)))
+    }
+
+    async fn state(&self, Node { raft, store, .. }: &Node) -> Result<Value, Error> {
+        let metrics = raft.metrics().borrow().clone();
+        metrics.running_state.clone()?;
+        let members: Vec<u64> = metrics.membership_config.nodes().map(|(node, _)| *node).collect();
+        let replicated = json!({ "term": metrics.current_term, "members": members, "registers": store.registers_if_reported(&metrics)? });
+        Ok(json!({ "leads": metrics.state.is_leader(), "replicated": replicated }))
+    }
+
+    /// Every member agrees with the newest leader. Removed nodes need not.
+    fn check(&self, states: &[Value]) -> Result<(), String> {
+        let leaders = states.iter().filter(|state| state["leads"] == true).map(|state| &state["replicated"]);
+        let leader = leaders.max_by_key(|state| state["term"].as_u64()).ok_or("no node leads")?;
+        for member in leader["members"].as_array().into_iter().flatten().filter_map(Value::as_u64) {
+            let state = &states[member as usize - 1]["replicated"];
+            if state != leader {
+                return Err(format!("n{member} has {state}, and the leader {leader}"));
+            }
+        }
+        Ok(())
     }
 }
 

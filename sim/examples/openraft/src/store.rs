@@ -10,8 +10,8 @@ use std::sync::{Arc, Mutex};
 
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftStateMachine};
 use openraft::{
-    EmptyNode, Entry, EntryPayload, LogId, LogState, RaftLogReader, RaftSnapshotBuilder, Snapshot, SnapshotMeta,
-    StorageError, StorageIOError, StoredMembership, Vote,
+    EmptyNode, Entry, EntryPayload, LogId, LogState, RaftLogReader, RaftMetrics, RaftSnapshotBuilder, Snapshot,
+    SnapshotMeta, StorageError, StorageIOError, StoredMembership, Vote,
 };
 use raft_parts::{Invariants, Journal, Registers, locked};
 use serde::{Deserialize, Serialize};
@@ -88,6 +88,19 @@ impl Store {
 
     pub fn read(&self, key: u64) -> Option<u64> {
         locked(&self.state).registers.get(&key).copied()
+    }
+
+    /// The registers, unless the node's metrics disagree with what is stored. They may for a moment.
+    pub fn registers_if_reported(&self, metrics: &RaftMetrics<u64, EmptyNode>) -> Result<Registers, String> {
+        let state = locked(&self.state);
+        let snapshot = state.snapshot.as_ref().and_then(|(meta, _)| meta.last_log_id);
+        let stored = (state.vote.unwrap_or_default(), state.applied, snapshot, state.purged);
+        let reported = (metrics.vote, metrics.last_applied, metrics.snapshot, metrics.purged);
+        if stored == reported {
+            Ok(state.registers.clone())
+        } else {
+            Err(format!("it reports {reported:?}, and stores {stored:?}"))
+        }
     }
 
     async fn persist(&self, records: Vec<Record>) -> Stored<()> {

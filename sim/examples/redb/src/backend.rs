@@ -4,6 +4,8 @@
 
 #[cfg(five)]
 use std::ops::Bound;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use redb::StorageBackend;
 use stormglass_harness::BlockingFile;
@@ -19,30 +21,38 @@ type Result<T> = std::io::Result<T>;
 #[derive(Debug)]
 pub struct Backend {
     pub file: BlockingFile,
+    pub has_failed: Arc<AtomicBool>,
     #[cfg(five)]
     pub locks: Locks,
 }
 
 #[allow(clippy::needless_question_mark, reason = "from 5.0 on, it converts the error")]
+impl Backend {
+    fn note<T>(&self, result: std::io::Result<T>) -> Result<T> {
+        self.has_failed.fetch_or(result.is_err(), Ordering::Relaxed);
+        Ok(result?)
+    }
+}
+
 impl StorageBackend for Backend {
     fn len(&self) -> Result<u64> {
-        Ok(self.file.length()?)
+        self.note(self.file.length())
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> Result<()> {
-        Ok(self.file.read_exact_at(out, offset)?)
+        self.note(self.file.read_exact_at(out, offset))
     }
 
     fn set_len(&self, length: u64) -> Result<()> {
-        Ok(self.file.set_len(length)?)
+        self.note(self.file.set_len(length))
     }
 
     fn sync_data(&self) -> Result<()> {
-        Ok(self.file.sync()?)
+        self.note(self.file.sync())
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> Result<()> {
-        Ok(self.file.write_all_at(data, offset)?)
+        self.note(self.file.write_all_at(data, offset))
     }
 
     #[cfg(five)]

@@ -2,10 +2,13 @@
 //!
 //! From 5.0 on, further handles can share the file, as other processes would.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use redb::{Builder, Database, DatabaseError};
 #[cfg(five)]
 use redb::{ConcurrencyMode, ReadOnlyDatabase};
-use stormglass_harness::{Host, probe, setting};
+use stormglass_harness::{Error, Host, invariant, probe, setting};
 
 use crate::backend::Backend;
 
@@ -13,6 +16,8 @@ pub const FILE: &str = "data.redb";
 
 pub struct Opener {
     host: Host,
+    /// Whether the disk has failed a call of this process.
+    has_failed: Arc<AtomicBool>,
     #[cfg(five)]
     locks: crate::locks::Locks,
 }
@@ -38,14 +43,23 @@ impl Opener {
     pub fn new(host: Host) -> Self {
         Self {
             host,
+            has_failed: Arc::default(),
             #[cfg(five)]
             locks: crate::locks::Locks::default(),
         }
     }
 
+    /// Fails the run at an error that the disk has not caused.
+    pub fn expect<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
+        let error = result.as_ref().err().filter(|_| !self.has_failed.load(Ordering::Relaxed));
+        invariant("only a failing disk fails a valid call", || error.map_or(Ok(()), |error| Err(format!("{error:?}"))));
+        result
+    }
+
     fn backend(&self) -> Backend {
         Backend {
             file: self.host.file(FILE),
+            has_failed: self.has_failed.clone(),
             #[cfg(five)]
             locks: self.locks.for_new_handle(),
         }

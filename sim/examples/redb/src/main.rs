@@ -45,7 +45,6 @@ struct Node {
     #[cfg(five)]
     other: Option<Database>,
     database: Database,
-    #[cfg(five)]
     opener: Opener,
     references: Arc<Mutex<References>>,
 }
@@ -113,6 +112,16 @@ impl Node {
         Ok(transaction.commit()?)
     }
 
+    /// Whether redb documents a reason to refuse it that may hold now.
+    fn may_refuse(&self, action: &str) -> bool {
+        let mode = setting::<String>("concurrency");
+        match action {
+            "commit_without_sync" => mode != "exclusive_writer",
+            "ephemeral_savepoint" => mode == "multi_writer" || self.savepoint.is_some(),
+            _ => matches!(action, "compact" | "check_integrity" | "open_reader" | "open_writer"),
+        }
+    }
+
     fn act(&mut self, action: &str) -> Result<(), Error> {
         match action {
             "compact" | "check_integrity" => {
@@ -158,6 +167,10 @@ impl Node {
                 self.change(&transaction, 5_000)?;
                 return Ok(transaction.abort()?);
             }
+            #[cfg(five)]
+            ("panic_in_predicate", _) => {
+                return tables::panic_in_predicate(transaction, self.references.lock()?.count());
+            }
             ("ephemeral_savepoint", _) => match self.savepoint.take() {
                 Some(savepoint) => return self.restore(transaction, &savepoint),
                 None => self.savepoint = Some(transaction.ephemeral_savepoint()?),
@@ -201,6 +214,8 @@ impl System for Redb {
         "delete_savepoint",
         "open_reader",
         "open_writer",
+        #[cfg(five)]
+        "panic_in_predicate",
     ];
 
     async fn start(&self, host: Host) -> Result<Self::Node, Error> {
@@ -219,7 +234,6 @@ impl System for Redb {
             #[cfg(five)]
             other: None,
             database: opener.writer()?,
-            #[cfg(five)]
             opener,
             references: self.0.clone(),
         };
@@ -235,8 +249,10 @@ impl System for Redb {
 
     async fn act(&self, node: &Self::Node, action: &str) -> Result<(), Error> {
         let mut node = node.lock()?;
-        node.act(action)?;
-        node.check()
+        let may_refuse = node.may_refuse(action);
+        let result = node.act(action);
+        if may_refuse { result } else { node.opener.expect(result) }?;
+        node.opener.expect(node.check())
     }
 }
 
@@ -248,30 +264,41 @@ impl Workload<Self> for Redb {
     const MODEL: Model = Model::CasRegister;
 
     async fn invoke(&self, node: &Mutex<Node>, operation: Operation) -> Result<Reply, Error> {
-        let (node, Operation { key, request, value_bytes, .. }) = (&mut *node.lock()?, operation);
-        #[cfg(five)]
-        if let Some(other) = node.other.as_mut().filter(|_| value_bytes.is_multiple_of(3)) {
-            std::mem::swap(other, &mut node.database);
-        }
-        let (Request::Write(new) | Request::Cas { new, .. }) = request else {
-            if value_bytes.is_multiple_of(16) {
-                node.check()?;
-            }
-            return Ok(Reply::Value(read(&node.database.begin_read()?.open_table(TABLE)?, key)?));
-        };
-        let transaction = node.begin()?;
-        let mut table = transaction.open_table(TABLE)?;
-        if let Request::Cas { expected, .. } = request
-            && read(&table, key)? != Some(expected)
-        {
-            return Err(Error::not_applied("it has another value"));
-        }
-        table.insert(key, (new, vec![new as u8; value_bytes].as_slice()))?;
-        drop(table);
-        node.change(&transaction, value_bytes)?;
-        transaction.commit()?;
-        Ok(Reply::Done)
+        let node = &mut *node.lock()?;
+        let result = perform(node, operation);
+        node.opener.expect(result)?.ok_or(Error::not_applied("it has another value"))
     }
+
+    /// Every run ends with a comparison of all tables.
+    async fn state(&self, node: &Mutex<Node>) -> Result<stormglass_harness::Value, Error> {
+        node.lock()?.check().map(|()| true.into())
+    }
+}
+
+/// `None` if a comparison fails.
+fn perform(node: &mut Node, Operation { key, request, value_bytes, .. }: Operation) -> Result<Option<Reply>, Error> {
+    #[cfg(five)]
+    if let Some(other) = node.other.as_mut().filter(|_| value_bytes.is_multiple_of(3)) {
+        std::mem::swap(other, &mut node.database);
+    }
+    let (Request::Write(new) | Request::Cas { new, .. }) = request else {
+        if value_bytes.is_multiple_of(16) {
+            node.check()?;
+        }
+        return Ok(Some(Reply::Value(read(&node.database.begin_read()?.open_table(TABLE)?, key)?)));
+    };
+    let transaction = node.begin()?;
+    let mut table = transaction.open_table(TABLE)?;
+    if let Request::Cas { expected, .. } = request
+        && read(&table, key)? != Some(expected)
+    {
+        return Ok(None);
+    }
+    table.insert(key, (new, vec![new as u8; value_bytes].as_slice()))?;
+    drop(table);
+    node.change(&transaction, value_bytes)?;
+    transaction.commit()?;
+    Ok(Some(Reply::Done))
 }
 
 fn main() -> ExitCode {

@@ -26,6 +26,11 @@ impl References {
         number.map(|number| self.0[number as usize - 1].clone()).unwrap_or_default()
     }
 
+    #[cfg(five)]
+    pub fn count(&self) -> usize {
+        self.0.len()
+    }
+
     /// Makes up to `count` changes, and opens every table.
     pub fn change(&mut self, transaction: &WriteTransaction, count: u64, value_bytes: usize) -> Result<(), Error> {
         let mut number = transaction.open_table(NUMBER)?;
@@ -60,8 +65,11 @@ impl References {
         }
         let mut tags = Vec::new();
         for entry in transaction.open_multimap_table(TAGS)?.iter()? {
-            let (key, values) = entry?;
-            for value in values {
+            let (key, mut values) = entry?;
+            let mut left = values.len();
+            while let Some(value) = values.next() {
+                left -= 1;
+                always("an iterator knows how much is left", values.len() == left);
                 tags.push((key.value(), value?.value()));
             }
         }
@@ -71,6 +79,26 @@ impl References {
         }
         Ok(())
     }
+}
+
+/// A transaction whose callback has panicked must not commit. `choice` selects the call.
+#[cfg(five)]
+pub fn panic_in_predicate(transaction: WriteTransaction, choice: usize) -> Result<(), Error> {
+    use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+    let mut table = transaction.open_table(ITEMS)?;
+    let panics = |_: &str, _: &[u8]| -> bool { resume_unwind(Box::new(())) };
+    let called = catch_unwind(AssertUnwindSafe(|| match choice % 3 {
+        0 => table.retain(panics),
+        1 => table.extract_if(.., panics)?.next().transpose().map(drop),
+        _ => table.extract_if(.., panics)?.next_back().transpose().map(drop),
+    }));
+    drop(table);
+    match called {
+        Ok(result) => result?,
+        Err(_) => always("a panic in a predicate poisons its transaction", transaction.commit().is_err()),
+    }
+    Ok(())
 }
 
 fn change_one(
