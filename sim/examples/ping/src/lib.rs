@@ -1,4 +1,4 @@
-//! The size of the ping workload, and its measurement.
+//! The size of the ping workload, and its measurement, for the programs that compare the simulators' packages.
 //!
 //! The simulators take turns, so that a busy machine slows them alike.
 
