@@ -14,6 +14,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use fragile::Fragile;
+use stormglass_harness::runtime::escapes::{self, Escape};
 use stormglass_harness::runtime::{NodeWorld, Simulator};
 use stormglass_harness::world::{Tasks as _, World as _};
 use stormglass_harness::{Executor, Spawner};
@@ -31,6 +32,7 @@ const TASKS_A_TICK: usize = 64;
 /// A process that is still busy after this many ticks waits for `BUSY_MICROS` after each further one, so that a task that spins sees time pass.
 const BUSY_TICKS_MAX: u32 = 100;
 const BUSY_MICROS: u64 = 1_000;
+const SPINNING_TICKS: u32 = BUSY_TICKS_MAX + 1_000;
 
 fn start(simulator: &Simulator, world: &NodeWorld) -> Spawner {
     let waker = Arc::<Mutex<Option<Waker>>>::default();
@@ -61,7 +63,10 @@ fn explain_panic(message: &str) -> Option<&'static str> {
         ("/src/signal/", "`tokio::signal` and `tokio::process` are not simulated; use `System::stop` for a shutdown"),
         ("IO is disabled", "`tokio::net` and `tokio::process` are not simulated; import `net` from `stormglass_tokio`"),
         ("`block_in_place`", "`block_in_place` is not simulated; import `task` from `stormglass_tokio`"),
-        ("within a runtime", "a second runtime and `block_on` are not simulated; await the future"),
+        (
+            "within a runtime",
+            "a second runtime, `block_on` and calls like `blocking_lock` need a thread, which is not simulated; await the future",
+        ),
     ];
     ADVICE.iter().find(|(words, _)| message.contains(words)).map(|(_, advice)| *advice)
 }
@@ -95,7 +100,16 @@ impl Driver {
         let scheduler = self.scheduler.as_mut().expect("it is taken only at the end").get_mut();
         self.process.enter(|| scheduler.run(now, has_due_timers, TASKS_A_TICK));
         let sleep = scheduler.event_loop.next_sleep();
-        self.busy = if sleep == Some(Duration::ZERO) { BUSY_TICKS_MAX.min(self.busy + 1) } else { 0 };
+        self.busy = if sleep == Some(Duration::ZERO) { self.busy.saturating_add(1) } else { 0 };
+        if self.busy >= BUSY_TICKS_MAX {
+            // A held task would look idle, and then spin at full speed again.
+            scheduler.hold_none_until(now + BUSY_MICROS);
+        }
+        if self.busy == SPINNING_TICKS {
+            escapes::report(Escape::Uncovered(
+                "the CPU time of a task that spun for a second or more, and may never end",
+            ));
+        }
         if (1..BUSY_TICKS_MAX).contains(&self.busy) {
             context.waker().wake_by_ref();
             return Poll::Pending;

@@ -1,7 +1,7 @@
 //! Runs the tasks of one tokio runtime as several threads might: in a seeded order, and preempted at awaits that are ready.
 //!
 //! ```text
-//!   pick a ready task ─▶ perhaps spend most of its cooperative budget ─▶ poll ─▶ out of budget? perhaps hold it for up to 4 ms
+//!   pick a ready task ─▶ perhaps spend most of its cooperative budget ─▶ poll ─▶ perhaps hold it, or a task that it woke, for up to 16 ms
 //! ```
 //!
 //! Computing takes no virtual time, so without the hold a task would race only with those that woke in the same microsecond. Each run
@@ -23,9 +23,10 @@ use crate::run_queue::{Layout, Ready};
 /// The awaits that tokio lets succeed in one poll.
 const BUDGET: u64 = 128;
 
-/// A preempted poll has a budget below 2 to this power, and a hold lasts fewer microseconds than 2 to that one.
-const BUDGET_BITS: u64 = 4;
-const HOLD_BITS: u64 = 12;
+/// A preempted poll has a budget below 2 to this power.
+const BUDGET_BITS: u64 = 3;
+
+const HOLD_MICROS_MAX: [u64; 3] = [1_000, 4_000, 16_000];
 
 /// The chances of a `Policy` are parts of this.
 const ALWAYS: u64 = 16;
@@ -43,6 +44,7 @@ struct Policy {
     /// As with the LIFO slot of tokio's workers. It lets a chain of tasks overtake an older one.
     newest_task: u64,
     preemption: u64,
+    /// Of a task that was woken or spawned. One that was preempted is held four times as often.
     hold: u64,
 }
 
@@ -52,8 +54,10 @@ pub(crate) struct Scheduler {
     layout: Option<Layout>,
     policy: Policy,
     rng: Rng,
-    /// Preempted tasks, and when each goes on.
-    held: Vec<(u64, Ready)>,
+    /// A task, and when it goes on.
+    held: Option<(u64, Ready)>,
+    /// No task is held before this time, so that a long chain of tasks is delayed only once.
+    next_hold_micros: u64,
 }
 
 fn spend_budget() {
@@ -71,8 +75,8 @@ impl Scheduler {
         let policy = Policy {
             random_task: one_of(run, &[2, ALWAYS, ALWAYS]),
             newest_task: one_of(run, &[0, 0, 14]),
-            preemption: one_of(run, &[0, 1, 4, 8]),
-            hold: one_of(run, &[0, 2, 8]),
+            preemption: one_of(run, &[0, 2, 8, 14]),
+            hold: one_of(run, &[0, 1, 2, 4]),
         };
         let layout = LAYOUT.with(|layout| **layout);
         if layout.is_none() {
@@ -85,7 +89,7 @@ impl Scheduler {
             .on_after_task_poll(|_| IS_EXHAUSTED.set(!coop::has_budget_remaining()))
             .build_local_event_loop(LocalOptions::default())
             .expect("a runtime without I/O needs no resources");
-        Self { event_loop, layout, policy, rng, held: Vec::new() }
+        Self { event_loop, layout, policy, rng, held: None, next_hold_micros: 0 }
     }
 
     /// Polls up to `polls_max` tasks. `has_due_timers` says that tokio's own timers may have expired.
@@ -102,20 +106,25 @@ impl Scheduler {
         }
     }
 
-    /// When the next held task goes on.
+    /// Holds no task up to this time.
+    pub(crate) fn hold_none_until(&mut self, micros: u64) {
+        self.next_hold_micros = self.next_hold_micros.max(micros + 1);
+    }
+
+    /// When the held task goes on.
     pub(crate) fn next_release_micros(&self) -> Option<u64> {
-        self.held.iter().map(|(micros, _)| *micros).min()
+        self.held.as_ref().map(|(micros, _)| *micros)
     }
 
     fn release(&mut self, now_micros: u64) {
         if let Some(queue) = self.layout.and_then(|layout| layout.queue(&mut self.event_loop)) {
-            queue.extend(self.held.extract_if(.., |(micros, _)| *micros <= now_micros).map(|(_, task)| task));
+            queue.extend(self.held.take_if(|(micros, _)| *micros <= now_micros).map(|(_, task)| task));
         }
     }
 
     /// Returns whether another task may be ready.
     fn poll_one(&mut self, now_micros: u64) -> bool {
-        let Self { event_loop, layout, policy, rng, held } = self;
+        let Self { event_loop, layout, policy, rng, held, next_hold_micros } = self;
         if let Some(queue) = layout.and_then(|layout| layout.queue(event_loop)).filter(|queue| queue.len() > 1) {
             if rng.chance(policy.newest_task, ALWAYS) {
                 queue.rotate_right(1);
@@ -128,12 +137,13 @@ impl Scheduler {
         let has_polled = event_loop.tick(1) > 0;
         let has_more = event_loop.handle().metrics().global_queue_depth() > 0;
         let Some(queue) = layout.and_then(|layout| layout.queue(event_loop)) else { return has_polled };
-        // tokio puts a task that has run out of budget at the back.
-        if IS_EXHAUSTED.take()
-            && rng.chance(policy.hold, ALWAYS)
-            && let Some(task) = queue.pop_back()
-        {
-            held.push((now_micros + log_uniform(HOLD_BITS, rng), task));
+        let chance = if IS_EXHAUSTED.take() { 4 * policy.hold } else { policy.hold };
+        // tokio puts both kinds at the back.
+        if now_micros >= *next_hold_micros && !queue.is_empty() && rng.chance(chance, ALWAYS) {
+            let most = one_of(rng, &HOLD_MICROS_MAX);
+            let until = now_micros + rng.within(1..most);
+            *held = queue.pop_back().map(|task| (until, task));
+            *next_hold_micros = until + 1;
         }
         has_more || !queue.is_empty()
     }

@@ -1,7 +1,7 @@
 //! TLS with rustls and ring, made deterministic.
 //!
-//! ring asks the kernel for entropy with a raw system call, which the simulator does not see. So rustls gets a provider whose random
-//! bytes and X25519 keys come from libc's `getrandom`, which the seed supplies. Ed25519 signatures need none.
+//! rustls gets a provider whose random bytes and X25519 keys come from libc's `getrandom`, which the seed supplies. Ed25519 signatures
+//! need none.
 //!
 //! Servers and clients share one certificate for `guest.test`. It never expires, and its private key is 32 zero bytes.
 

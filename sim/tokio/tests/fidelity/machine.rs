@@ -1,6 +1,6 @@
 //! A node has its own clocks, entropy and log, and cannot change the real machine.
 
-use std::hash::{BuildHasher as _, RandomState};
+use std::hash::BuildHasher as _;
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant, SystemTime};
@@ -32,8 +32,9 @@ fn drift_reaches_timers_and_a_step_only_the_wall_clock() {
 }
 
 #[test]
+#[allow(clippy::disallowed_types, reason = "it is what is tested")]
 fn the_seed_decides_hash_orders_and_no_fact_of_the_real_machine_shows() {
-    let hash = |seed| alone(seed, async { RandomState::new().hash_one(0) });
+    let hash = |seed| alone(seed, async { std::hash::RandomState::new().hash_one(0) });
     assert!(hash(1) == hash(1) && hash(1) != hash(2));
     assert_eq!(alone(1, async { std::thread::available_parallelism().unwrap().get() }), 1);
     assert_ne!(alone(1, async { std::process::id() }), std::process::id());

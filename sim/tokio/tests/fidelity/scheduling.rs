@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::sync::{Notify, RwLock, mpsc};
+use tokio::sync::{Notify, RwLock, mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -59,6 +59,32 @@ fn a_task_is_preempted_between_two_sends() {
         receiver.recv().await != receiver.recv().await
     };
     assert_eq!(outcomes(is_interleaved), [false, true].into());
+}
+
+#[test]
+fn requests_to_an_actor_interleave_although_they_take_no_time() {
+    let is_interleaved = async || {
+        let (actor, mut requests) = mpsc::unbounded_channel();
+        for millis in 0..20 {
+            let actor = actor.clone();
+            tokio::spawn(tokio::task::unconstrained(async move {
+                sleep(Duration::from_millis(5 * millis)).await;
+                for _ in 0..2 {
+                    let (reply, replied) = oneshot::channel();
+                    actor.send((millis, reply)).unwrap();
+                    replied.await.unwrap();
+                }
+            }));
+        }
+        drop(actor);
+        let mut order = Vec::new();
+        while let Some((client, reply)) = requests.recv().await {
+            order.push(client);
+            reply.send(()).unwrap();
+        }
+        order.chunks(2).any(|pair| pair[0] != pair[1])
+    };
+    assert_eq!(outcomes(|| tokio::task::unconstrained(is_interleaved())), [false, true].into());
 }
 
 #[test]
