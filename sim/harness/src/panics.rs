@@ -9,7 +9,7 @@
 //! a run. With RUST_BACKTRACE set, the usual report is printed as well.
 
 use std::any::Any;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Mutex, Once, PoisonError};
 
@@ -39,6 +39,7 @@ impl std::fmt::Display for Panic {
 pub struct PanicSlot(Arc<Mutex<Option<Panic>>>);
 
 thread_local! {
+    static IS_SHOWN: Cell<bool> = const { Cell::new(true) };
     static PROGRESS: RefCell<Option<Progress>> = const { RefCell::new(None) };
     static WATCHED: RefCell<Option<PanicSlot>> = const { RefCell::new(None) };
 }
@@ -50,8 +51,9 @@ impl PanicSlot {
         WATCHED.set(Some(self));
     }
 
-    /// The same, and tells the parent process of the first one before it unwinds.
-    pub(crate) fn watch_with(self, progress: Progress) {
+    /// The same, and tells the parent process of the first one before it unwinds. Only a run that is shown prints a backtrace.
+    pub(crate) fn watch_with(self, progress: Progress, is_shown: bool) {
+        IS_SHOWN.set(is_shown);
         self.watch();
         PROGRESS.set(Some(progress));
     }
@@ -92,7 +94,7 @@ fn install() {
             // A backtrace can take seconds.
             progress.set_exempt(true);
         }
-        if watched.is_none() || std::env::var_os("RUST_BACKTRACE").is_some() {
+        if watched.is_none() || (IS_SHOWN.get() && std::env::var_os("RUST_BACKTRACE").is_some()) {
             before(panic);
         }
         progress.iter().for_each(|progress| progress.set_exempt(false));

@@ -193,6 +193,11 @@ pub trait Workload<S: System>: Default + Send + Sync + 'static {
     }
 
     #[doc(hidden)]
+    fn custom_may_wait(&self, _request: Request) -> bool {
+        false
+    }
+
+    #[doc(hidden)]
     fn custom_model(&self) -> Option<Arc<dyn CustomModel>> {
         None
     }

@@ -19,6 +19,8 @@ use crate::system::{Draw, Error, Model, Operation, Reply, Request, System, Workl
 /// How long the system may take to answer a read, once all faults have healed.
 pub(super) const RECOVERY_MICROS: u64 = 60_000_000;
 
+pub(super) const TIMED_OUT: &str = "timed out";
+
 /// What the clients of a run share.
 pub(super) struct Clients<S: System, W> {
     pub(super) workload: Arc<W>,
@@ -129,7 +131,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         locked(&self.record).calls.len() as u64 + 1
     }
 
-    fn draw_request(&self, client: u32, key: u64, rng: &mut Rng) -> Request {
+    pub(super) fn draw_request(&self, client: u32, key: u64, rng: &mut Rng) -> Request {
         let unique = self.unique();
         let (reads, seen) = (rng.chance(1, 2), locked(&self.seen).get(&key).copied());
         match (W::MODEL, seen) {
@@ -211,7 +213,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         tokio::select! {
             biased;
             reply = reply => reply,
-            () = self.run.simulator.sleep_micros(session.timeout_micros) => Err("timed out".into()),
+            () = self.run.simulator.sleep_micros(session.timeout_micros) => Err(TIMED_OUT.into()),
         }
     }
 

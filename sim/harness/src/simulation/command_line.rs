@@ -276,8 +276,11 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
             let mut saved = String::new();
             let mut examples = Vec::new();
             if let Some(Saving { failures: out, shrink_time, .. }) = saving.filter(|_| !is_nondeterminism) {
-                show_progress(&format!("shrinking seed {seed}"));
                 let time = if place < SHRUNK_MAX { *shrink_time } else { Duration::ZERO };
+                if !time.is_zero() {
+                    show_progress("");
+                    let _ = writeln!(io::stderr(), "shrinking seed {seed} ({signature})");
+                }
                 let shrinking = Instant::now();
                 let run = Self::shrink_with_jobs(scenario, time, many.jobs.map(usize::from));
                 let is_cut_short = !time.is_zero() && shrinking.elapsed() >= time;
@@ -308,7 +311,8 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         let CampaignResults { runs, resumed, vacuous, undecided, .. } = &campaign;
         let failed: u64 = campaign.causes.iter().map(|cause| cause.runs).sum();
         let missed: Vec<&str> = campaign.hits.iter().filter(|(_, hits)| **hits == 0).map(|(key, _)| *key).collect();
-        if !missed.is_empty() {
+        // A run that fails may end before its faults have been counted.
+        if !missed.is_empty() && verdict != Verdict::Fails {
             text += &(reports::wrapped(&format!("faults that never hit anything: {}", missed.join(", "))) + "\n");
         }
         text.extend(campaign.never_hit.iter().map(|probe| reports::wrapped(&format!("no run hit `{probe}`")) + "\n"));

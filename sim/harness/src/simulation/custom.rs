@@ -71,7 +71,11 @@ pub(super) fn judge(model: &dyn CustomModel, record: &Record, beat: &dyn Fn()) -
     let examined = record.calls.iter().filter(|call| matches!(call.ended, Some((_, Ok(_))))).count() as u64;
     let (held, observed, note) = match undecided {
         _ if !anomalies.is_empty() => (Held::No, "false", String::new()),
-        Some(key) => (Held::Undecided, "unknown", format!("k{key} has too many concurrent or unknown outcomes")),
+        Some(key) => (
+            Held::Undecided,
+            "unknown",
+            format!("k{key} has too many concurrent or unknown outcomes; use more keys or fewer clients"),
+        ),
         None if record.acknowledged() == 0 => (Held::Vacuous, "true", "no generated request was answered".to_string()),
         None => (Held::Yes, "true", String::new()),
     };

@@ -109,7 +109,7 @@ pub(super) fn execute<S: System, W: Workload<S>>(
 
 /// Follows the run's polls, panics and escapes.
 fn watch(simulator: &Simulator, execution: &Execution, outputs: &Outputs) {
-    outputs.panic.clone().watch_with(execution.progress.clone());
+    outputs.panic.clone().watch_with(execution.progress.clone(), execution.is_detailed);
     simulator.report_violation_to(outputs.invariant.clone());
 
     let Execution { progress, stop, .. } = execution.clone();

@@ -2,16 +2,19 @@
 //!
 //! ```text
 //!   every key is read ─▶ all nodes serve ─▶ they converge
-//!   with a quiet period, then:  a change succeeds ─▶ no requests ─▶ they converge ─▶ every key is read
+//!   with a quiet period, then:  a change succeeds, or custom requests end ─▶ no requests ─▶ they converge ─▶ every key is read
 //! ```
 
-use super::clients::{Clients, RECOVERY_MICROS, Session};
+use super::clients::{Clients, RECOVERY_MICROS, Session, TIMED_OUT};
 use super::{convergence, locked};
 use crate::host::ViolationKind;
 use crate::system::{Model, Reply, Request, System, Workload};
 
 const RETRY_MICROS: u64 = 50_000;
 const START_POLL_MICROS: u64 = 100_000;
+
+/// How many generated requests of a custom workload must end.
+const CUSTOM_REQUESTS: u64 = 8;
 
 /// The timeout of the final requests doubles up to this, so that a slow system is not taken for a dead one.
 const PATIENCE_MICROS_MAX: u64 = RECOVERY_MICROS / 4;
@@ -24,10 +27,14 @@ pub(super) async fn check<S: System, W: Workload<S>>(clients: &Clients<S, W>) ->
     await_nodes(clients).await?;
     convergence::check(clients).await;
     is_readable.filter(|()| clients.scenario.quiet_micros > 0)?;
-    // A system may be read-only, or refuse some keys. Which of its own requests must succeed is not known.
+    // A system may be read-only, or refuse some keys.
     let changed =
         locked(&clients.record).calls.iter().rfind(|call| call.is_acknowledged()).map(|call| call.operation.key);
-    if let Some(key) = changed.filter(|_| W::MODEL != Model::Custom) {
+    if W::MODEL == Model::Custom {
+        for number in 0..CUSTOM_REQUESTS {
+            await_answer(clients, session, number).await?;
+        }
+    } else if let Some(key) = changed {
         insist(clients, session, key, "changed", |_| clients.plain_change()).await?;
     }
     clients.run.simulator.sleep_micros(clients.scenario.quiet_micros).await;
@@ -66,8 +73,7 @@ async fn insist<S: System, W: Workload<S>>(
         match clients.call(session, key, request).await {
             Ok(reply) => return Some(reply),
             Err(_) if run.simulator.now_micros() < deadline => {
-                session.timeout_micros =
-                    PATIENCE_MICROS_MAX.min(2 * session.timeout_micros).max(session.timeout_micros);
+                extend_timeout(session);
                 run.simulator.sleep_micros(RETRY_MICROS).await;
             }
             // No majority of sound copies is left.
@@ -79,6 +85,36 @@ async fn insist<S: System, W: Workload<S>>(
             }
         }
     }
+}
+
+fn extend_timeout(session: &mut Session) {
+    session.timeout_micros = PATIENCE_MICROS_MAX.min(2 * session.timeout_micros).max(session.timeout_micros);
+}
+
+/// Repeats one kind of custom request while it times out. Any error will do, because the system may have a reason to refuse it.
+async fn await_answer<S: System, W: Workload<S>>(
+    clients: &Clients<S, W>,
+    session: &mut Session,
+    number: u64,
+) -> Option<()> {
+    let Clients { run, scenario, .. } = clients;
+    let deadline = run.simulator.now_micros() + RECOVERY_MICROS;
+    let key = number % scenario.keys;
+    while run.simulator.now_micros() < deadline {
+        let request =
+            clients.draw_request(scenario.clients, key, &mut run.simulator.rng(&format!("last request {number}")));
+        if clients.call(session, key, request).await != Err(TIMED_OUT.into())
+            || clients.workload.custom_may_wait(request)
+        {
+            return Some(());
+        }
+        extend_timeout(session);
+    }
+    let request = locked(&clients.record).calls.last()?.request_text.clone()?;
+    let sentence =
+        format!("{request} on k{key} times out although all faults have healed; see CustomWorkload::may_wait");
+    run.fail(ViolationKind::NoRecovery, sentence);
+    None
 }
 
 async fn await_nodes<S: System, W: Workload<S>>(Clients { run, nodes, .. }: &Clients<S, W>) -> Option<()> {

@@ -65,7 +65,7 @@ fn violation(Death { cause, position }: &Death) -> Violation {
         }
         DeathCause::Ended(status) => (
             ViolationKind::Abort,
-            format!("aborted with {status}; standard error names a stack overflow or a failed allocation"),
+            format!("aborted with {status}; standard error may name a stack overflow or a failed allocation"),
         ),
     };
     let actor = position.node.map_or("the workload or a destructor".to_string(), |node| format!("a task of {node}"));

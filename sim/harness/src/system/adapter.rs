@@ -172,6 +172,10 @@ impl<S: System, W: CustomWorkload<S>> Workload<S> for Custom<S, W> {
         Request::Custom { row: rows.len() - 1 }
     }
 
+    fn custom_may_wait(&self, request: Request) -> bool {
+        matches!(request, Request::Custom { row } if W::may_wait(&self.table.rows()[row].request))
+    }
+
     fn custom_model(&self) -> Option<Arc<dyn CustomModel>> {
         Some(self.table.clone())
     }

@@ -78,6 +78,11 @@ pub trait CustomWorkload<S: System>: Default + Send + Sync + 'static {
     /// A request that shows a key's state. It must succeed within a minute after all faults have healed.
     fn final_request(&self, draw: &mut Draw<'_>) -> Self::Request;
 
+    /// Whether a request may wait for another client, as a blocking pop does. Any other must end once all faults have healed.
+    fn may_wait(_request: &Self::Request) -> bool {
+        false
+    }
+
     /// Performs an operation, as a task of the node.
     fn invoke(
         &self,
@@ -142,7 +147,7 @@ pub struct Draw<'r> {
     pub unique: u64,
     /// The key, from 0.
     pub key: u64,
-    /// The client, from 0.
+    /// The client, from 0. The requests after the faults come from one more.
     pub client: u32,
 }
 

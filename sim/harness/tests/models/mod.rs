@@ -16,6 +16,7 @@ const EXPIRES_EARLY: u8 = 1;
 const NEVER_EXPIRES: u8 = 2;
 const MIXES_KEYS: u8 = 3;
 const MODEL_PANICS: u8 = 4;
+const PUTS_GET_STUCK: u8 = 5;
 
 #[derive(Default)]
 struct Cache<const BUG: u8>;
@@ -61,6 +62,9 @@ impl<const BUG: u8> CustomWorkload<Self> for Cache<BUG> {
                 .filter(|(_, expiry)| true_time() < *expiry || BUG == NEVER_EXPIRES)
                 .map(|(value, _)| value));
         };
+        if BUG == PUTS_GET_STUCK && true_time().as_secs() >= 1 {
+            std::future::pending::<()>().await;
+        }
         entries.lock()?.insert(key, (value, true_time() + if BUG == EXPIRES_EARLY { TTL / 2 } else { TTL }));
         Ok(None)
     }
@@ -93,7 +97,7 @@ impl<const BUG: u8> CustomWorkload<Self> for Cache<BUG> {
 type Cached<const BUG: u8> = Simulation<Cache<BUG>, Custom<Cache<BUG>>>;
 
 fn sentence<const BUG: u8>() -> String {
-    let run = Cached::<BUG>::run(&Cached::<BUG>::parse("workload: { duration: 2s }").expect("it is valid"));
+    let run = Cached::<BUG>::run(&Cached::<BUG>::parse("workload: { duration: 2s, quiet: 1s }").expect("it is valid"));
     run.facts().anomalies[0].sentence.clone()
 }
 
@@ -109,6 +113,7 @@ fn each_bug_is_reported_in_the_terms_of_the_workload() {
         (sentence::<EXPIRES_EARLY>(), "Get -> None on key"),
         (sentence::<NEVER_EXPIRES>(), "Get -> Some(\"v"),
         (sentence::<MIXES_KEYS>(), "is rejected: nobody put it there"),
+        (sentence::<PUTS_GET_STUCK>(), "times out although"),
         (sentence::<MODEL_PANICS>(), "the model is wrong"),
     ] {
         assert!(sentence.contains(words), "{sentence}");
