@@ -1,6 +1,6 @@
-# n4 is reset past a collected tombstone, and then takes the deleted value from a node that missed the deletion.
+# A node is reset past a collected tombstone, and then takes the deleted value from a node that missed the deletion.
 name: deleted-key-returns
-seed: 513
+seed: 3
 cluster: { nodes: 5 }
 network: { latency: { median: 500us, p99: 1ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 10ms, p99: 50ms } }

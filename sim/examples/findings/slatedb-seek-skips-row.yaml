@@ -1,6 +1,6 @@
 # After a merged row, a scan has read one entry ahead. `seek` discards that entry, even if it is at or after the target.
 name: seek-skips-row
-seed: 17
+seed: 12
 cluster: { nodes: 1 }
 network: { latency: { median: 500us, p99: 2.5ms }, loss: 0.1%, duplicate: 0% }
 disk: { latency: { median: 1ms, p99: 1ms } }

@@ -135,7 +135,8 @@ impl<S: System> Nodes<S> {
         let (serving, nodes) = (self.serving(node).ok_or("the node is down")?, self.clone());
         serving
             .call(async move |node| {
-                probe(action);
+                // Its plain name may be in `System::SOMETIMES`, for its success.
+                probe(format!("{action} starts").leak());
                 nodes.0.system.act(&node, action).await
             })
             .await
