@@ -1,6 +1,6 @@
 # A submitted compaction is stored before one that the scheduler named a millisecond earlier. The compactor fails, and the writer closes.
 name: submitted-compaction-closes-writer
-seed: 114
+seed: 80
 cluster: { nodes: 1 }
 network: { latency: { median: 100us, p99: 5ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 100us, p99: 100us } }
