@@ -145,6 +145,12 @@ impl Report {
         if file.scenario.workload.target != WorkloadKind::Rows {
             notes.push("Each write counts as one row. Consensus, siblings and indexes write more.".to_string());
         }
+        if file.nodes() > usize::from(file.scenario.cluster.replication) {
+            notes.push(
+                "The placement is that of a new cluster. `stormglass cluster rebalance` may relieve its fullest node."
+                    .to_string(),
+            );
+        }
         if self.unmeasured > 0 {
             notes.insert(0, format!("The time limit left out {} of the strategies.", self.unmeasured));
         }

@@ -111,6 +111,7 @@ fn a_node_relieves_only_its_own_zone() {
             WorkloadFile::parse("w.yaml", &format!("cluster: {{ {cluster} }}\nworkload: {{ keys: 1000 }}")).unwrap();
         Model::new(&file).unwrap().node.keys
     };
-    assert_eq!(keys("nodes: 4"), 750);
+    // Four new nodes hold 49, 41, 53 and 49 of the 64 partitions.
+    assert_eq!(keys("nodes: 4"), 829);
     assert_eq!(keys("nodes: 4, zones: { n1: eu/a, n2: eu/b, n3: eu/c, n4: eu/a }"), 1_000);
 }
