@@ -198,6 +198,27 @@ tests:
           - { value: 1, labels: 'ALERTS{alertname="StormglassBackupOld", alertstate="firing", severity="warning", job="stormglass", instance="n2:8101"}' }
           - { value: 1, labels: 'ALERTS{alertname="StormglassNoBackup", alertstate="firing", severity="warning", job="stormglass", instance="n3:8101"}' }
 
+  - name: uploads keep failing on n1 and fail briefly on n2, which backs up weekly; n3 has no schedule
+    interval: 1m
+    input_series:
+      - { series: 'stormglass_backup_failing{job="stormglass", instance="n1:8101", task="upload"}', values: '0x59 1x90' }
+      - { series: 'stormglass_backup_failing{job="stormglass", instance="n2:8101", task="upload"}', values: '0x59 1x11 0x78' }
+      - { series: 'stormglass_backup_interval_seconds{job="stormglass", instance="n1:8101"}', values: '3600x150' }
+      - { series: 'stormglass_backup_interval_seconds{job="stormglass", instance="n2:8101"}', values: '604800x150' }
+      - { series: 'stormglass_stored_backup_age_seconds{job="stormglass", instance="n1:8101"}', values: '0+60x150' }
+      - { series: 'stormglass_stored_backup_age_seconds{job="stormglass", instance="n2:8101"}', values: '300000+60x150' }
+      - { series: 'stormglass_stored_backup_age_seconds{job="stormglass", instance="n3:8101"}', values: '166000+60x150' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 70m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 135m
+        exp_samples:
+          - { value: 1, labels: 'ALERTS{alertname="StormglassBackupFailing", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101", task="upload"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassStoredBackupOld", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassStoredBackupOld", alertstate="firing", severity="warning", job="stormglass", instance="n3:8101"}' }
+
   - name: certificates near their end on n1 and n2, and a renewal fails on n3
     interval: 1m
     input_series:

@@ -77,6 +77,17 @@ groups:
         for: 2d
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} has no backup" }
+      - alert: StormglassBackupFailing
+        expr: stormglass_backup_failing == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "The backup task {{ $labels.task }} keeps failing on {{ $labels.instance }}" }
+      - alert: StormglassStoredBackupOld
+        expr: >
+          stormglass_stored_backup_age_seconds > 2 * stormglass_backup_interval_seconds + 600
+          or (stormglass_stored_backup_age_seconds > 2 * 86400 unless stormglass_backup_interval_seconds)
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} sees no recent complete backup in the bucket" }
       - alert: StormglassCertificateExpiring
         expr: stormglass_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: { severity: warning }

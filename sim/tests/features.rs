@@ -46,7 +46,9 @@ fn every_package_builds_with_the_features_of_the_whole_workspace() {
         // Without development dependencies, a selection has the fewest features.
         for (key, enabled) in features(&["--package", member, "--edges", "no-dev"]) {
             let section = if key.1 { "build-dependencies" } else { "dependencies" };
-            lacking.extend(all[&key].difference(&enabled).map(|feature| format!("[{section}] {}: {feature}", key.0)));
+            // The dependencies of a package that macros and programs share may be printed for only one of them.
+            let wanted = all.get(&key).unwrap_or_else(|| &all[&(key.0.clone(), !key.1)]);
+            lacking.extend(wanted.difference(&enabled).map(|feature| format!("[{section}] {}: {feature}", key.0)));
         }
     }
     assert!(lacking.is_empty(), "add these features to engine/features/Cargo.toml: {lacking:#?}");

@@ -253,7 +253,7 @@ pub(crate) enum Command {
     Checkpoint(Checkpoint),
     /// Back up a data directory incrementally.
     Backup(Backup),
-    /// List, verify or remove the backups in a folder.
+    /// List or verify the backups in a folder or a bucket, or remove one.
     Backups(Backups),
     /// Restore a backup into a new data directory, verifying all checksums.
     Restore(Restore),

@@ -201,6 +201,16 @@ impl From<stormglass_server::Error> for Failed {
     }
 }
 
+impl From<stormglass_archive::Error> for Failed {
+    fn from(error: stormglass_archive::Error) -> Self {
+        match error {
+            stormglass_archive::Error::Folder(error) => checked(error),
+            stormglass_archive::Error::Damaged { .. } => Self::negative(ErrorCode::CorruptData, error.to_string()),
+            _ => Self::environment(error.to_string()),
+        }
+    }
+}
+
 impl From<StartError> for Failed {
     fn from(error: StartError) -> Self {
         match error {

@@ -8,6 +8,7 @@
 //!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
 //!   security, manuals                                      certificates and principals; generated files
 //!   bulk                                                   batches, import and export
+//!   bucket                                                 S3-compatible storage for backups
 //!   connection, arguments, files, values, error, output    shared by the groups
 //!   boxed                                                  separates their futures
 //! ```
@@ -23,6 +24,7 @@
 
 pub mod arguments;
 mod boxed;
+mod bucket;
 mod bulk;
 pub mod cluster;
 pub mod command_line;

@@ -20,9 +20,8 @@ mod manifest;
 mod service;
 mod store;
 
-pub(crate) use self::service::Backups;
 #[doc(hidden)]
-pub use self::service::usual_folder;
+pub use self::service::{Backups, usual_folder};
 use std::path::Path;
 
 use engine::Error;

@@ -115,6 +115,12 @@ pub struct ServeConfig {
     pub dynamodb_key: Option<PathBuf>,
     /// The directory for backups.
     pub backups: Option<PathBuf>,
+    /// The time between scheduled backups, as written.
+    pub backup_interval: Option<String>,
+    /// How many complete backups are kept, as written.
+    pub backup_keep: Option<String>,
+    /// The URL of the bucket that backups are copied to.
+    pub backup_store: Option<String>,
     /// The hint quota for each other node, in bytes.
     pub hints: Option<u64>,
     /// The memory of the whole process, in bytes.
@@ -301,6 +307,9 @@ impl ServeConfig {
             dynamodb: raw.dynamodb,
             dynamodb_key: raw.dynamodb_key.map(|file| folder.join(file)),
             backups: raw.backups.map(|backups| folder.join(backups)),
+            backup_interval: raw.backup_interval,
+            backup_keep: raw.backup_keep,
+            backup_store: raw.backup_store,
             hints: raw.hints.map(|size| size.0),
             memory_limit,
             has_engine_sizes,

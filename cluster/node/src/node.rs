@@ -144,6 +144,12 @@ impl<W: ClusterWorld> Node<W> {
         &self.parts.context
     }
 
+    /// The owner of this node's backup folder, for the retention.
+    #[doc(hidden)]
+    pub fn backups(&self) -> &crate::backup::Backups {
+        &self.parts.service.handlers.backups
+    }
+
     /// Stores this node's backups in a subdirectory of `folder` named after the node. `folder` is created if missing.
     pub fn keep_backups_in(&self, folder: &Path) {
         self.parts.service.handlers.backups.set_folder(folder);

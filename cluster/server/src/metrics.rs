@@ -8,6 +8,7 @@
 //!
 //! Metrics use base units (seconds, bytes), and no label holds a key or a value. METRICS.md is generated from the same declarations.
 
+mod backups;
 mod delays;
 mod dynamodb;
 
@@ -25,6 +26,7 @@ use stormglass_node::node::Node;
 use stormglass_node::system::{LatencyHistogram, OperationCount};
 use stormglass_node::vitals::Vitals;
 use stormglass_node::world::ClusterWorld;
+use stormglass_world::Clock as _;
 
 use crate::security::NodeSecurity;
 use crate::tls::Tls;
@@ -279,6 +281,7 @@ pub(crate) async fn of<W: ClusterWorld>(
     vitals: &Vitals,
     security: Option<&NodeSecurity>,
     responses: &Responses,
+    backups: &stormglass_archive::Report,
 ) -> Vec<Metric> {
     let (engine, (reads, writes)) = (node.engine_statistics(), node.latencies());
     let streaming = node.filling().unwrap_or_default();
@@ -292,6 +295,7 @@ pub(crate) async fn of<W: ClusterWorld>(
         ("manifest", engine.manifest_bytes_written),
     ];
     let mut all = of_vitals(vitals);
+    all.extend(backups::of(backups, node.world().clock().wall().micros));
     all.extend([
         gauge(
             "slow_nodes",
@@ -451,6 +455,8 @@ rule_files: [alerts.yaml]
 | StormglassClockJumped | A node has ignored a jump of its wall clock for a minute. | Check its time service; see [Clock skew](docs/runbooks.md#clock-skew). |
 | StormglassBackupOld | A node's newest backup is two days old. | Run `stormglass cluster backup`, and check its schedule. |
 | StormglassNoBackup | A node has had no backup for two days. | The same. Remove this rule if you back up in another way. |
+| StormglassBackupFailing | A scheduled backup, an upload or a pruning has kept failing for 15 minutes. | See [Failing backups](docs/runbooks.md#failing-backups). |
+| StormglassStoredBackupOld | The newest complete backup in the bucket is older than two intervals and ten minutes, or two days without a schedule. | The same. |
 | StormglassCertificateExpiring | A node's certificate or a CA expires within 30 days. | [Renew it](docs/security.md#renewing-certificates). |
 | StormglassCertificateAlmostExpired | It expires within 3 days. | The same, at once. |
 | StormglassCertificateFilesInvalid | Changed certificate files have been unusable for five minutes. | The node's log says why. The node would not start again. |
@@ -480,7 +486,14 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
         let settings = TcpSettings::new(0, world.rng("reconnect"));
         let network = TcpNetwork::client(ClientId(1), [(NodeId(1), "127.0.0.1:1".to_string())].into(), settings);
         let node = Node::start_as_configured(RealClusterWorld::new(world, network), config, None).await.unwrap();
-        of(&node, &node.vitals(std::time::Duration::from_secs(1)).await, None, &Responses::default()).await
+        of(
+            &node,
+            &node.vitals(std::time::Duration::from_secs(1)).await,
+            None,
+            &Responses::default(),
+            &Default::default(),
+        )
+        .await
     }
 
     #[tokio::test]

@@ -13,6 +13,7 @@
 //!   ledger         writes of every keyspace kind are found on disk, and excused when their only disk is wiped
 //!   forks          a rollback that forks the metadata costs no later write
 //!   expiry         expired values are purged from the disk
+//!   archive        scheduled backups survive a failing object store, and restore the cluster
 //!   client         failover applies a write once, and clones share a session
 //!   proposers      a proposer catches up with the metadata of the coordinator
 //!   upgrades       a cluster starts at an earlier version and reaches a later one
@@ -27,6 +28,7 @@
 //! These are not unit tests, because those are not optimised.
 
 mod amplification;
+mod archive;
 mod cap;
 mod client;
 mod compaction_model;

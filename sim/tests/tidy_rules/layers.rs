@@ -43,6 +43,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("engine", &[]),
     ("cluster/group", &["stormglass_group"]),
     ("cluster/node", &["stormglass_node", "cluster"]),
+    ("cluster/archive", &["stormglass_archive"]),
     ("cluster/dynamodb", &["stormglass_dynamodb"]),
     ("cluster/server", &["stormglass_server"]),
     ("cluster/help", &["stormglass_help"]),

@@ -149,16 +149,19 @@ pub(crate) struct BackupCluster {
     pub(crate) asked: Asked,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 #[command(after_help = crate::cluster::restore::HELP)]
 pub(crate) struct RestoreCluster {
     /// The configuration files of the nodes.
     #[arg(required_unless_present = "into", value_name = "CONFIG")]
     pub(crate) configs: Vec<PathBuf>,
-    /// The folder with one backup folder per node, as given to `serve --backups` [default: the file's `backups` key, or
-    /// `backups` next to the data directory].
-    #[arg(long, value_name = "DIR")]
+    /// The folder with one backup folder per node, as given to `serve --backups`, or the URL of a bucket as in `backup_store`
+    /// [default: the file's `backups` key, or `backups` next to the data directory].
+    #[arg(long, value_name = "DIR|URL")]
     pub(crate) backups: Option<PathBuf>,
+    /// The cluster whose backup to restore, if the bucket has backups of several.
+    #[arg(long, value_name = "ID", value_parser = crate::bucket::parse_cluster)]
+    pub(crate) cluster: Option<u64>,
     /// The backup to restore [default: the latest complete one that all of these nodes have].
     #[arg(long, value_name = "NUMBER")]
     pub(crate) backup: Option<u32>,

@@ -160,9 +160,7 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
     Ok(ExitCode::SUCCESS)
 }
 
-/// Lists a node's backups. Fails if its data directory is not empty, before anything is restored.
-async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed> {
-    let ServeConfig { node: config, backups: configured, .. } = load_serve_config(file)?;
+pub(super) fn require_empty(config: &NodeConfig) -> Result<(), Failed> {
     if std::fs::read_dir(&config.data).is_ok_and(|mut entries| entries.next().is_some()) {
         let node = config.node;
         let data = config.data.display();
@@ -171,8 +169,19 @@ async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed
             format!("{data} is not empty: stop {node} and move the directory away; nothing was restored"),
         ));
     }
+    Ok(())
+}
+
+/// Lists a node's backups. Fails if its data directory is not empty, before anything is restored.
+async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed> {
+    let ServeConfig { node: config, backups: configured, backup_store, .. } = load_serve_config(file)?;
+    require_empty(&config)?;
     let backups = restore.backups.clone().or(configured).unwrap_or_else(|| usual_backups_folder(&config.data));
     let backups = backups.join(config.node.to_string());
+    if restore.backups.is_none() && backup_store.is_some() && !backups.exists() {
+        let advice = "to restore from the bucket, pass the URL of `backup_store` as `--backups`";
+        return Err(Failed::new(ErrorCode::NotFound, format!("{} does not exist; {advice}", backups.display())));
+    }
     let listed = stormglass_node::backup::list(&RealWorld::new(), &backups, false).await.map_err(checked)?;
     let mut numbers = BTreeSet::new();
     for listed in listed.iter().rev() {

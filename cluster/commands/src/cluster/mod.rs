@@ -5,6 +5,7 @@ pub mod arguments;
 mod backup;
 mod compat;
 mod condition;
+mod download;
 pub(crate) mod durability;
 mod loss;
 pub(crate) mod metadata;

@@ -21,7 +21,10 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::arguments::RestoreCluster;
 use super::backup;
+use super::download::{Downloaded, download};
 use crate::arguments::Asked;
+use crate::boxed::boxed;
+use crate::bucket::as_url;
 use crate::connection::admin;
 use crate::connection::connect;
 use crate::connection::dial;
@@ -39,6 +42,7 @@ Missing keyspaces are created with their indexes, schema, families and open migr
 Examples:
   stormglass cluster restore n1.yaml n2.yaml n3.yaml
   stormglass cluster restore n1.yaml --backups /mnt/backups --backup 7
+  stormglass cluster restore n1.yaml --backups s3://acme-backups/prod
   stormglass cluster restore --into 10.0.0.1:7101 --backups /mnt/backups
   stormglass cluster restore --into 10.0.0.1:7101 --backups /mnt/backups --keyspace users --as old
 
@@ -51,7 +55,7 @@ enum Policy {
     Overwrite,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Restoring into a running cluster")]
 #[group(conflicts_with = "configs", requires = "into")]
 pub(crate) struct Online {
@@ -97,6 +101,31 @@ impl Online {
 }
 
 pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<ExitCode, Failed> {
+    let Some(url) = arguments.backups.as_deref().and_then(as_url) else {
+        if arguments.cluster.is_some() {
+            return Err(Failed::usage("`--cluster` needs the URL of a bucket in `--backups`"));
+        }
+        return boxed(from_folder(arguments, json)).await;
+    };
+    until_signal(boxed(from_bucket(url, arguments, json))).await?
+}
+
+async fn from_bucket(url: &str, arguments: &RestoreCluster, json: bool) -> Result<ExitCode, Failed> {
+    let online = &arguments.online;
+    if let Some(address) = &online.into {
+        // Fail before the download.
+        dial(address).await?;
+    }
+    let parent = online.scratch.clone().unwrap_or_else(std::env::temp_dir);
+    let Downloaded { scratch, configs } = download(url, arguments, &parent).await?;
+    if configs.is_empty() && online.into.is_none() {
+        return Ok(ExitCode::SUCCESS);
+    }
+    let arguments = RestoreCluster { configs, backups: Some(scratch.path.clone()), ..arguments.clone() };
+    boxed(from_folder(&arguments, json)).await
+}
+
+async fn from_folder(arguments: &RestoreCluster, json: bool) -> Result<ExitCode, Failed> {
     let online = &arguments.online;
     let (Some(address), Some(backups)) = (&online.into, &arguments.backups) else {
         return backup::restore(arguments, json).await;
@@ -108,9 +137,6 @@ pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<Ex
     for _ in 1..online.concurrency {
         clients.push(connect(address).await?);
     }
-    let listen = |kind| signal(kind).map_err(|error| Failed::environment(format!("cannot handle signals: {error}")));
-    let mut interrupt = listen(SignalKind::interrupt())?;
-    let mut terminate = listen(SignalKind::terminate())?;
     let parent = online.scratch.clone().unwrap_or_else(std::env::temp_dir);
     let scratch = Scratch::claim(&parent, source.id()).map_err(|error| {
         Failed::environment(format!("cannot use {}: {error}; choose another `--scratch`", parent.display()))
@@ -122,18 +148,28 @@ pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<Ex
         let released = async { Ok::<_, Failed>(admin(&asked).await?.release_name(name).await?) }.await;
         released.map_err(|failed| Failure::not_applied(FailureKind::Refused, failed.message()).with_code(failed.code()))
     };
-    let finished = tokio::select! {
-        biased;
-        _ = interrupt.recv() => return Err(stopped(ErrorCode::Unavailable, "interrupted")),
-        _ = terminate.recv() => return Err(stopped(ErrorCode::Unavailable, "terminated")),
-        done = stormglass_node::restore::restore(&world, &source, &scratch.path, clients, &options, release, report) => done.map_err(failed)?,
-    };
+    let restoring =
+        stormglass_node::restore::restore(&world, &source, &scratch.path, clients, &options, release, report);
+    let finished = until_signal(restoring).await?.map_err(failed)?;
     match finished.iter().map(|keyspace| keyspace.rejected).sum::<u64>() {
         0 => Ok(ExitCode::SUCCESS),
         count => Err(Failed::check(format!(
             "the restore is INCOMPLETE: {} rejected",
             counted(count, "row was", "rows were")
         ))),
+    }
+}
+
+/// Returns early on a signal, so that scratch folders are removed.
+async fn until_signal<T>(work: impl Future<Output = T>) -> Result<T, Failed> {
+    let listen = |kind| signal(kind).map_err(|error| Failed::environment(format!("cannot handle signals: {error}")));
+    let mut interrupt = listen(SignalKind::interrupt())?;
+    let mut terminate = listen(SignalKind::terminate())?;
+    tokio::select! {
+        biased;
+        _ = interrupt.recv() => Err(stopped(ErrorCode::Unavailable, "interrupted")),
+        _ = terminate.recv() => Err(stopped(ErrorCode::Unavailable, "terminated")),
+        done = work => Ok(done),
     }
 }
 
@@ -195,13 +231,13 @@ fn summary(progress: &Progress) -> String {
 }
 
 /// A private, locked folder that is removed on drop. It is named after the backup, so a rerun removes what a killed run has left.
-struct Scratch {
-    path: PathBuf,
+pub(super) struct Scratch {
+    pub(super) path: PathBuf,
     _lock: File,
 }
 
 impl Scratch {
-    fn claim(parent: &Path, backup: u64) -> io::Result<Self> {
+    pub(super) fn claim(parent: &Path, backup: u64) -> io::Result<Self> {
         let path = parent.join(format!("stormglass-restore-{backup:016x}"));
         if path.is_dir() {
             let _abandoned = lock(&path)?;

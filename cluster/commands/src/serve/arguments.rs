@@ -19,7 +19,10 @@ use stormglass_server::http::Origin;
     durability: always      # always | interval 10ms | none\n  \
     wal_segment_bytes: 67108864  # approximate size of a WAL segment\n  \
     max_clock_offset: 500ms # timestamps further in the future are rejected\n  \
-    request_timeout: 1s\n\n\
+    request_timeout: 1s\n  \
+    backup_interval: 6h     # optional: scheduled backups,\n  \
+    backup_keep: 28         # how many of them are kept,\n  \
+    backup_store: s3://acme-backups/prod  # and a bucket for their copies\n\n\
     For a node that joins through `stormglass cluster init` or `stormglass cluster add`, replace `nodes` with:\n\n  \
     listen: 127.0.0.1:7101\n\n\
     Beside `nodes`, `listen` is the address to bind, such as 0.0.0.0:7101.\n\n\
@@ -35,7 +38,7 @@ pub(crate) struct Serve {
     /// The node's configuration file [default: one node on 127.0.0.1:7101, HTTP on 127.0.0.1:8101, data in ./stormglass-data].
     #[arg(long, value_name = "FILE")]
     pub(crate) config: Option<PathBuf>,
-    /// Validate the configuration and its certificates, and exit.
+    /// Validate the configuration and its certificates, try its `backup_store`, and exit.
     #[arg(long)]
     pub(crate) check: bool,
     /// Store backups from `stormglass cluster backup` in DIR/NODE [default: `backups` next to the data directory].

@@ -8,6 +8,7 @@
 //! After a disk failure, `reopen.rs` repeats this from the port on. All messages go to the log, including startup errors.
 
 pub(crate) mod arguments;
+mod backups;
 mod cgroup;
 mod check;
 mod descriptors;
@@ -54,7 +55,7 @@ const LAST_ANSWERS: Duration = Duration::from_millis(500);
 pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed> {
     let settings = Settings::load(serve);
     if serve.check {
-        return check(&settings?, json);
+        return check(&settings?, json).await;
     }
     let logs_json = json || settings.as_ref().is_ok_and(|settings| settings.config.json);
     let level = settings.as_ref().map_or(tracing::Level::INFO, |settings| settings.log_level);
@@ -68,9 +69,10 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
     ended
 }
 
-fn check(settings: &Settings, json: bool) -> Result<ExitCode, Failed> {
+async fn check(settings: &Settings, json: bool) -> Result<ExitCode, Failed> {
     check::refuse_shared_address(&settings.config).map_err(Failed::usage)?;
-    let warnings = [settings.warnings(), check::obstacles(&settings.config)].concat();
+    let mut warnings = [settings.warnings(), check::obstacles(&settings.config)].concat();
+    warnings.extend(backups::unusable_store(&settings.backups, settings.config.node.node).await);
     let node = settings.config.node.node.to_string();
     let warning = (!warnings.is_empty()).then(|| warnings.join("; "));
     if json {
@@ -176,6 +178,7 @@ async fn open(
     let serving = async { tokio::join!(node.serve(), monitor.run(&node), search).0 };
     tokio::pin!(serving);
     let stop = watch::Sender::new(());
+    let backups = backups::spawn(&node, &settings.backups, stop.subscribe());
     let announce = |protocol: &str, listener: &http::Listener| {
         let address = listener.local_addr().map_or_else(|_| "?".into(), |at| at.to_string());
         tracing::info!("{name} serves {protocol}{} on {address}", if security.is_some() { "S" } else { "" });
@@ -186,7 +189,7 @@ async fn open(
     }
     let api = api.map(|listener| {
         announce("HTTP", &listener);
-        http::tasks::spawn_api(listener, node.clone(), fixed, stop.subscribe())
+        http::tasks::spawn_api(listener.with_backups(backups), node.clone(), fixed, stop.subscribe())
     });
     let dynamodb = dynamodb.map(|listener| {
         announce("DynamoDB over HTTP", &listener);

@@ -24,6 +24,7 @@ pub(super) struct Settings {
     pub(super) origins: Vec<Origin>,
     pub(super) access_keys: Option<AccessKeys>,
     pub(super) log_level: tracing::Level,
+    pub(super) backups: stormglass_archive::Policy,
     tls: Option<Arc<Tls>>,
 }
 
@@ -61,8 +62,9 @@ impl Settings {
             }
         };
         let access_keys = access_keys.map_err(Failed::usage)?;
+        let backups = super::backups::policy(&config)?;
         let tls = config.security.as_ref().map(|security| Tls::load(&security.files, Role::Node(config.node.node)));
-        Ok(Self { tls: tls.transpose().map_err(Failed::usage)?, config, origins, access_keys, log_level })
+        Ok(Self { tls: tls.transpose().map_err(Failed::usage)?, config, origins, access_keys, log_level, backups })
     }
 
     /// What an operator should know about a node that can start.
@@ -72,7 +74,7 @@ impl Settings {
 let expires = humantime::format_rfc3339_seconds(expires);
 format!("a trusted CA expired at {expires}: most HTTP clients refuse the certificates that it has signed; replace it")
 });
-        self.exposure().into_iter().chain(expired).collect()
+        self.exposure().into_iter().chain(expired).chain(super::backups::unbounded(&self.backups)).collect()
     }
 
     /// Who can use the node, if that is everybody.

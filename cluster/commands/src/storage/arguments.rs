@@ -120,10 +120,11 @@ pub(crate) struct Backup {
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  stormglass backups /mnt/backups\n  stormglass backups /mnt/backups --verify\n  stormglass \
-    backups /mnt/backups --remove 3\n\nExit code 1: a backup is damaged or incomplete; its line says why."
+    backups /mnt/backups --remove 3\n  stormglass backups s3://acme-backups/prod --verify\n\nExit code 1: a backup is damaged, or \
+    incomplete in a folder; its line says why. Also if a bucket has no complete backup."
 )]
 pub(crate) struct Backups {
-    /// The backup folder.
+    /// The backup folder, or the URL of a bucket as in `backup_store`.
     pub(crate) backups: PathBuf,
     /// Also read every byte of every backup.
     #[arg(long, conflicts_with = "remove")]

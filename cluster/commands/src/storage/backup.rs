@@ -21,6 +21,7 @@ use stormglass_node::outcome::ErrorCode;
 
 use super::arguments::{Backup, Backups, Checkpoint, Restore, Verify};
 use super::overlay::Overlay;
+use crate::bucket::as_url;
 use crate::error::{Failed, checked};
 use crate::output::{print, say};
 
@@ -92,6 +93,11 @@ pub(crate) async fn checkpoint(checkpoint: &Checkpoint, json: bool) -> Result<Ex
 }
 
 pub(crate) async fn backup(backup: &Backup, json: bool) -> Result<ExitCode, Failed> {
+    if as_url(&backup.backups).is_some() {
+        return Err(Failed::usage(
+            "this command needs a folder; running nodes copy their backups to their `backup_store`",
+        ));
+    }
     let overlay = Overlay::if_read_only(&backup.directory)?;
     let directory = overlay.as_ref().map_or(backup.directory.as_path(), Overlay::path);
     let made = stormglass_node::backup::backup(RealWorld::new(), directory, &backup.backups).await;
@@ -116,6 +122,9 @@ pub(crate) async fn backup(backup: &Backup, json: bool) -> Result<ExitCode, Fail
 }
 
 pub(crate) async fn backups(wanted: &Backups, json: bool) -> Result<ExitCode, Failed> {
+    if let Some(url) = as_url(&wanted.backups) {
+        return super::stored::list(url, wanted, json).await;
+    }
     let world = RealWorld::new();
     if let Some(number) = wanted.remove {
         let removed = stormglass_node::backup::remove(&world, &wanted.backups, number).await.map_err(checked)?;
@@ -200,6 +209,11 @@ fn show_backup(listed: &Listed, json: bool) {
 }
 
 pub(crate) async fn restore(restore: &Restore, json: bool) -> Result<ExitCode, Failed> {
+    if as_url(&restore.backups).is_some() {
+        return Err(Failed::usage(
+            "this command needs a folder; for a bucket, use `stormglass cluster restore --backups URL`",
+        ));
+    }
     let Restored { backup, lacks_metadata } =
         restore_directory(&restore.backups, restore.backup, &restore.new, restore.allow_incomplete).await?;
     print(&if json {

@@ -8,3 +8,4 @@ pub(crate) mod maintenance;
 mod overlay;
 pub(crate) mod relink;
 pub(crate) mod statistics;
+pub(crate) mod stored;

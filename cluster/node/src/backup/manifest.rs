@@ -46,6 +46,11 @@ pub struct Manifest {
 }
 
 impl Manifest {
+    /// The name of a backup's manifest in a node's folder.
+    pub fn file_name(number: u32) -> String {
+        format!("cluster-{number:010}.json")
+    }
+
     /// As a request carries it.
     pub(crate) fn to_json(&self) -> Box<RawValue> {
         serde_json::value::to_raw_value(self).expect("the keys of its maps are strings")
@@ -112,7 +117,7 @@ impl Manifest {
 }
 
 fn path(backups: &Path, number: u32) -> PathBuf {
-    backups.join(format!("cluster-{number:010}.json"))
+    backups.join(Manifest::file_name(number))
 }
 
 async fn remove_if_present<D: Disk>(disk: &D, path: &Path) -> Result<bool, DiskError> {

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use engine::backup::Checkpoint;
 use stormglass_world::{AnyWorld, Clock, Disk, DiskError, DiskErrorKind, Instant, Tasks, World};
+use tokio::sync::RwLock;
 
 use self::job::{Job, Stage};
 use super::{BackupReply, BackupRequest, Manifest, NodeCheckpoint};
@@ -49,9 +50,11 @@ pub fn usual_folder(data: &Path) -> PathBuf {
 }
 
 /// Makes this node's backups, one at a time.
-pub(crate) struct Backups {
+pub struct Backups {
     context: Arc<NodeContext>,
     inner: Mutex<Inner>,
+    /// A removal holds it exclusively: a copy or a listing beside it would fail.
+    folder_lock: RwLock<()>,
 }
 
 struct Inner {
@@ -62,6 +65,8 @@ struct Inner {
     stock: Option<Stock>,
     /// When `stock` is next refreshed.
     survey_at: Instant,
+    /// The highest number in use outside the folder.
+    reserved: u32,
 }
 
 impl Handler<ClientBackup> for Arc<Backups> {
@@ -95,12 +100,36 @@ impl Backups {
     pub(crate) fn new(context: Arc<NodeContext>) -> Self {
         let folder = usual_folder(&context.config.data);
         let survey_at = Instant::default();
-        let inner = Inner { folder, state: BackupState::default(), job: None, stock: None, survey_at };
-        Self { context, inner: Mutex::new(inner) }
+        let inner = Inner { folder, state: BackupState::default(), job: None, stock: None, survey_at, reserved: 0 };
+        Self { context, inner: Mutex::new(inner), folder_lock: RwLock::new(()) }
     }
 
     pub(crate) fn set_folder(&self, folder: &Path) {
         self.backups().folder = folder.to_path_buf();
+    }
+
+    /// Makes later backups take numbers above `number`, even if the folder is empty.
+    pub fn reserve_numbers(&self, number: u32) {
+        self.backups().reserved = number;
+    }
+
+    /// Lists the folder, which may not exist yet.
+    pub async fn list(&self) -> Result<Vec<backup::Listed>, engine::Error> {
+        let _shared = self.folder_lock.read().await;
+        match backup::list(&self.context.world, &self.own_backups(), false).await {
+            Err(engine::Error::Disk(disk)) if disk.kind == DiskErrorKind::NotFound => Ok(Vec::new()),
+            // An operator created it, or the first backup crashed before it wrote the marker. A backup refuses it if it has other files.
+            Err(engine::Error::NotThis { .. }) => Ok(Vec::new()),
+            listed => listed,
+        }
+    }
+
+    /// Removes a backup unless the folder is in use, and returns whether it did.
+    pub async fn remove_if_idle(&self, number: u32) -> Result<bool, engine::Error> {
+        let Ok(_exclusive) = self.folder_lock.try_write() else { return Ok(false) };
+        backup::remove(&self.context.world, &self.own_backups(), number).await?;
+        self.backups().survey_at = Instant::default();
+        Ok(true)
     }
 
     fn backups(&self) -> MutexGuard<'_, Inner> {
@@ -142,7 +171,7 @@ impl Backups {
             }
             backups.survey_at = now + SURVEY_INTERVAL;
         }
-        let listed = backup::list(&self.context.world, &self.own_backups(), false).await.unwrap_or_default();
+        let listed = self.list().await.unwrap_or_default();
         let made = listed.iter().filter_map(|listed| Some(listed.backup.as_ref().ok()?.rows.created_micros));
         self.backups().stock = Some(Stock { complete: made.clone().count(), newest_micros: made.max() });
     }
@@ -238,7 +267,8 @@ impl Backups {
         self.backups().job.as_mut().filter(|job| job.id() == id).map(action)
     }
 
-    fn own_backups(&self) -> PathBuf {
+    /// This node's folder.
+    pub fn own_backups(&self) -> PathBuf {
         self.backups().folder.join(self.context.config.node.to_string())
     }
 
@@ -279,13 +309,8 @@ impl Backups {
     /// The folder, its last backup, and why that cannot be restored, if it cannot.
     async fn list_backups(&self) -> Result<BackupState, engine::Error> {
         let folder = self.own_backups();
-        let listed = match backup::list(&self.context.world, &folder, false).await {
-            Err(engine::Error::Disk(disk)) if disk.kind == DiskErrorKind::NotFound => Vec::new(),
-            // An operator created it, or the first backup crashed before it wrote the marker. A backup refuses it if it has other files.
-            Err(engine::Error::NotThis { .. }) => Vec::new(),
-            listed => listed?,
-        };
-        let last = listed.last().map_or(0, |listed| listed.number);
+        let listed = self.list().await?;
+        let last = listed.last().map_or(0, |listed| listed.number).max(self.backups().reserved);
         let failure = listed.last().and_then(|listed| listed.backup.as_ref().err());
         let failure = failure.map(ToString::to_string).unwrap_or_default();
         Ok(BackupState { last, folder: folder.display().to_string(), failure, ..Default::default() })
@@ -332,6 +357,7 @@ impl Backups {
         number: u32,
         manifest: Option<&Manifest>,
     ) -> Result<backup::Made, engine::Error> {
+        let _shared = self.folder_lock.read().await;
         let folder = self.backups().folder.clone();
         create_dir_durably(self.context.world.disk(), &folder).await?;
         let progress = |done, all| {

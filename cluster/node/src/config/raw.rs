@@ -15,7 +15,7 @@ use super::security::{self, RawSecurity};
 /// The prefix of the environment variables that override keys.
 pub const VARIABLE_PREFIX: &str = "STORMGLASS_SERVE_";
 
-const KEYS: [&str; 26] = [
+const KEYS: [&str; 29] = [
     "node",
     "data",
     "cluster",
@@ -37,6 +37,9 @@ const KEYS: [&str; 26] = [
     "dynamodb",
     "dynamodb_key",
     "backups",
+    "backup_interval",
+    "backup_keep",
+    "backup_store",
     "hints",
     "end_with_input",
     "json",
@@ -73,6 +76,12 @@ pub(super) struct RawConfig {
     pub(super) dynamodb: Option<String>,
     pub(super) dynamodb_key: Option<PathBuf>,
     pub(super) backups: Option<PathBuf>,
+    #[serde(default, deserialize_with = "even_if_empty")]
+    pub(super) backup_interval: Option<String>,
+    #[serde(default, deserialize_with = "even_if_empty")]
+    pub(super) backup_keep: Option<String>,
+    #[serde(default, deserialize_with = "even_if_empty")]
+    pub(super) backup_store: Option<String>,
     pub(super) hints: Option<Size>,
     pub(super) end_with_input: Option<bool>,
     pub(super) json: Option<bool>,
@@ -109,6 +118,7 @@ impl RawConfig {
         crate::text::check_yaml(&text)?;
         let other: Self = serde_yaml::from_str(&text).map_err(|error| crate::text::yaml_fault(&text, &error).1)?;
         overlay!(self, other, node data cluster listen advertise nodes replication partitions durability wal_segment_bytes);
+        overlay!(self, other, backup_interval backup_keep backup_store);
         overlay!(self, other, memory_bytes memory_limit memtable_bytes compaction max_clock_offset request_timeout);
         overlay!(self, other, http http_origins dynamodb dynamodb_key backups hints end_with_input json log_level);
         if let Some(other) = other.security {

@@ -202,7 +202,14 @@ async fn explain<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 async fn metrics<W: Dial>(served: Shared<W>, _: Input) -> Reply {
     let vitals = served.node.vitals(PATIENCE).await;
     let text = crate::metrics::text(
-        crate::metrics::of(&served.node, &vitals, served.security.as_deref(), &served.responses).await,
+        crate::metrics::of(
+            &served.node,
+            &vitals,
+            served.security.as_deref(),
+            &served.responses,
+            &served.backups.report(),
+        )
+        .await,
     );
     Ok(([(CONTENT_TYPE, HeaderValue::from_static(crate::metrics::CONTENT_TYPE))], text).into_response())
 }

@@ -89,7 +89,7 @@ pub(super) async fn serve_local(mut listener: Listener, databases: Arc<Databases
 }
 
 async fn run(
-    Listener { responses, socket, site, connections_max }: Listener,
+    Listener { responses, socket, site, connections_max, .. }: Listener,
     backend: Backend,
     keys: Option<AccessKeys>,
     bodies_bytes: usize,

@@ -85,6 +85,7 @@ struct Served<W: Dial> {
     /// The OpenAPI document, set once all routes are declared.
     openapi: OnceLock<String>,
     responses: Arc<Responses>,
+    backups: stormglass_archive::Status,
     /// Ends the streams of events.
     stopping: watch::Sender<bool>,
 }
@@ -119,6 +120,7 @@ pub struct Listener {
     socket: TcpListener,
     site: Site,
     connections_max: usize,
+    backups: stormglass_archive::Status,
 }
 
 impl Listener {
@@ -126,6 +128,13 @@ impl Listener {
     #[must_use]
     pub fn with_connections_max(self, connections_max: usize) -> Self {
         Self { connections_max, ..self }
+    }
+
+    /// Adds the node's backup tasks to the metrics.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_backups(self, backups: stormglass_archive::Status) -> Self {
+        Self { backups, ..self }
     }
 
     /// Lets every web page use it.
@@ -161,12 +170,13 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
         socket,
         site: Site { origins, admits_any_origin: false, origin_option: "serve --http-origin", security },
         connections_max: CONNECTIONS_MAX,
+        backups: stormglass_archive::Status::default(),
     })
 }
 
 /// Serves until `stop` completes, then finishes in-flight requests. `fixed` lists the members of a cluster without metadata.
 pub async fn serve<W: Dial>(
-    Listener { responses, socket, site, connections_max }: Listener,
+    Listener { responses, socket, site, connections_max, backups }: Listener,
     (node, world): (&Node<W>, &W),
     fixed: BTreeMap<NodeId, String>,
     stop: impl Future<Output = ()>,
@@ -182,6 +192,7 @@ pub async fn serve<W: Dial>(
         console: Console::new(fixed),
         openapi: OnceLock::new(),
         responses,
+        backups,
     };
     let security = site.security.clone();
     let stop = async {

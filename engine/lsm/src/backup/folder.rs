@@ -18,7 +18,7 @@ use crate::version::TableRecord;
 use crate::world::{Access, Directory, Disk, DiskErrorKind, File};
 
 const LOCK: &str = "LOCK";
-const MARKER: &str = "STORMGLASS-BACKUPS";
+pub(super) const MARKER: &str = "STORMGLASS-BACKUPS";
 const TEMPORARY: &str = ".tmp";
 
 /// The format of the backup directory that this program writes, and the newest that it reads.

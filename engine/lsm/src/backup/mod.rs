@@ -237,6 +237,19 @@ fn list_backups<'a>(disk: &'a AnyDisk, backups: &'a Path) -> BoxFuture<'a, Resul
     })
 }
 
+/// The names of the files that a restore of backup `number` reads.
+///
+/// # Errors
+///
+/// Those of [`list`]; `Corrupt` if the backup's file is damaged.
+pub async fn files<D: Disk>(disk: &D, backups: &Path, number: u32) -> Result<Vec<String>, Error> {
+    let disk = &AnyDisk::new(disk.clone());
+    let entries = folder::check(disk, backups).await?;
+    let (state, _) = read(disk, backups, number).await?;
+    let tables = records(&state).map(|record| stored_name(&entries, record));
+    Ok(tables.chain([backup_name(number), folder::MARKER.to_string()]).collect())
+}
+
 /// Removes a backup, even a damaged one, and the tables that no other backup references.
 ///
 /// # Errors

@@ -1,0 +1,174 @@
+//! The backup tasks of one node, as two loops, so that a slow store does not delay the schedule.
+//!
+//! ```text
+//!   on the leader    make a backup if one is due
+//!   on every node    list the store ─▶ choose a backup ─▶ prune the folder ─▶ prune the store ─▶ upload
+//! ```
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join;
+use stormglass_node::node::Node;
+use stormglass_world::any::{AnyClusterWorld, BoxFuture};
+use stormglass_world::{Clock, NodeId, World};
+
+use crate::catalog::Catalog;
+use crate::error::Error;
+use crate::folder::{self, LocalBackup};
+use crate::index::Index;
+use crate::schedule::{Connect, back_up_if_due};
+use crate::status::{Status, Task};
+use crate::store::Store;
+use crate::upload::{Upload, choose};
+
+/// The bounds of the pause between rounds, which is a tenth of the interval.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// What a node does about backups. The default is nothing.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Policy {
+    /// The time from one backup to the next.
+    pub interval: Option<Duration>,
+    /// How many complete backups are kept, in the folder and in the store. At least 2: other nodes may lack the commit of the last.
+    pub keep: Option<usize>,
+    /// Where backups are copied to.
+    pub store: Option<Arc<dyn Store>>,
+    /// The largest chunk.
+    pub chunk_bytes: usize,
+}
+
+impl Default for Policy {
+    fn default() -> Self {
+        Self { interval: None, keep: None, store: None, chunk_bytes: 2 << 20 }
+    }
+}
+
+impl Policy {
+    /// Whether it asks for anything.
+    pub fn is_active(&self) -> bool {
+        self.interval.is_some() || self.keep.is_some() || self.store.is_some()
+    }
+}
+
+/// Runs until it is dropped, which is safe at any time.
+pub fn run(node: Node<AnyClusterWorld>, policy: Policy, connect: Connect, status: Status) -> BoxFuture<'static, ()> {
+    assert!(policy.keep.is_none_or(|keep| keep >= 2), "the configuration is validated");
+    status.lock().interval = policy.interval;
+    status.lock().stored_micros = policy.store.as_ref().map(|_| node.world().clock().wall().micros);
+    let service = Service { node, policy, status };
+    Box::pin(async move {
+        join(service.keep_scheduling(&connect), service.keep_storing()).await;
+    })
+}
+
+struct Service {
+    node: Node<AnyClusterWorld>,
+    policy: Policy,
+    status: Status,
+}
+
+/// What saves requests in the next round.
+#[derive(Default)]
+struct Cache {
+    verified: BTreeSet<String>,
+    /// The id of the backup whose time the status has.
+    newest: Option<u64>,
+}
+
+impl Service {
+    async fn sleep(&self, time: Duration) {
+        let clock = self.node.world().clock();
+        clock.sleep_until(clock.now() + time).await;
+    }
+
+    fn pause(&self) -> Duration {
+        self.policy.interval.map_or(PAUSE_MAX, |interval| (interval / 10).clamp(PAUSE_MIN, PAUSE_MAX))
+    }
+
+    async fn keep_scheduling(&self, connect: &Connect) {
+        let Some(interval) = self.policy.interval else { return };
+        let mut pause = self.pause();
+        loop {
+            self.sleep(pause).await;
+            let outcome = back_up_if_due(&self.node, connect, interval).await;
+            // Even an attempt that fails makes the other nodes read all their data.
+            pause = if outcome.is_ok() { self.pause() } else { (pause * 2).min(interval) };
+            self.status.record(Task::Schedule, outcome);
+        }
+    }
+
+    async fn keep_storing(&self) {
+        let Some(group) = self.node.group() else { return };
+        let mut cache = Cache::default();
+        while self.policy.keep.is_some() || self.policy.store.is_some() {
+            let view = group.view();
+            // A restored copy of a node has the id of the original cluster until it joins its own.
+            if view.status.cluster == 0 || !self.node.is_disk_confirmed() {
+                self.sleep(PAUSE_MIN).await;
+                continue;
+            }
+            self.round(view.status.cluster, view.status.node, &mut cache).await;
+            self.sleep(self.pause()).await;
+        }
+    }
+
+    async fn round(&self, cluster: u64, name: NodeId, cache: &mut Cache) {
+        let local = match folder::list(&self.node, cluster).await {
+            Ok(local) => local,
+            Err(error) if self.policy.store.is_some() => return self.status.record(Task::Upload, Err(error)),
+            Err(error) => return self.status.record(Task::PruneFolder, Err(error)),
+        };
+        let Some(store) = self.policy.store.as_deref() else { return self.prune_folder(&local, None).await };
+        let catalog = match Catalog::read(store, Some(cluster)).await {
+            Ok(catalog) => catalog,
+            Err(error) => {
+                self.status.record(Task::Upload, Err(error));
+                return self.prune_folder(&local, None).await;
+            }
+        };
+        self.node.backups().reserve_numbers(catalog.parts.last().map_or(0, |part| part.number));
+        let mut outcome = self.survey(store, &catalog, cache).await;
+        let chosen = choose(&local, &catalog, name);
+        self.prune_folder(&local, chosen.map(|backup| backup.manifest.number)).await;
+        if let Some(keep) = self.policy.keep {
+            self.status.record(Task::PruneStore, crate::prune::prune(store, &catalog, name, keep).await);
+        }
+        if let Some(backup) = chosen {
+            let upload = Upload {
+                world: self.node.world(),
+                store,
+                status: &self.status,
+                node: name,
+                folder: self.node.backups().own_backups(),
+                chunk_bytes: self.policy.chunk_bytes,
+                verified: &mut cache.verified,
+            };
+            outcome = upload.run(backup, &catalog).await.and(outcome);
+        }
+        self.status.record(Task::Upload, outcome);
+    }
+
+    async fn prune_folder(&self, local: &[LocalBackup], uploading: Option<u32>) {
+        if let Some(keep) = self.policy.keep {
+            self.status.record(Task::PruneFolder, folder::prune(&self.node, local, keep, uploading).await);
+        }
+    }
+
+    async fn survey(&self, store: &dyn Store, catalog: &Catalog, cache: &mut Cache) -> Result<(), Error> {
+        let complete = catalog.complete();
+        self.status.lock().stored = Some(complete.len());
+        if let Some(part) = complete.last().and_then(|backup| backup.parts.values().next())
+            && cache.newest != Some(part.id)
+        {
+            let index = Index::read(store, part).await?;
+            self.status.lock().stored_micros = Some(index.created_micros);
+            cache.newest = Some(part.id);
+            tracing::info!("backup {} is complete in the backup store", part.number);
+        }
+        Ok(())
+    }
+}
