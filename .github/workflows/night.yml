@@ -22,8 +22,8 @@ jobs:
           # The rolling upgrades build earlier releases.
           fetch-depth: 0
       - run: rustup update stable && rustup default stable && rustup component add clippy rustfmt llvm-tools
-      # The runbooks and the load balancer need user namespaces.
-      - if: matrix.group == 'nodes'
+      # The runbooks, the load balancer and the release files need user namespaces.
+      - if: matrix.group == 'nodes' || matrix.group == 'packages'
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - if: matrix.group == 'packages'
         run: go install github.com/rhysd/actionlint/cmd/actionlint@latest && echo "$HOME/go/bin" >>"$GITHUB_PATH"
