@@ -21,6 +21,8 @@ function svg(name, attributes) {
 
 const isNumber = (value) => typeof value === "number";
 const whole = (value) => (isNumber(value) ? Math.round(value).toLocaleString("en") : "–");
+// One error in a sample must not be rounded to none.
+const rate = (value) => (isNumber(value) && value < 10 ? String(Number(value.toPrecision(2))) : whole(value));
 function bytes(value) {
   if (!isNumber(value)) return "–";
   for (const [unit, name] of [[2 ** 40, "TiB"], [2 ** 30, "GiB"], [2 ** 20, "MiB"], [2 ** 10, "KiB"]]) {
@@ -131,7 +133,7 @@ function row(node) {
   const summary = node.summary;
   if (!summary) {
     cell("", "unreachable", "bad");
-    line.lastChild.colSpan = 8;
+    line.lastChild.colSpan = 9;
     return line;
   }
   const now = summary.latest || {};
@@ -139,6 +141,8 @@ function row(node) {
   cell("p99", time(now.read_micros_p99));
   cell("writes/s", whole(now.writes_per_second));
   cell("p99", time(now.write_micros_p99));
+  const errors = summary.latest && now.not_applied_per_second + now.unknown_per_second;
+  cell("errors/s", rate(errors), errors ? "warning" : "");
   const pressure = Math.max(0, ...summary.pressure.map((part) => part.percent));
   const bar = element("span", undefined, "bar");
   const inner = element("i", undefined, pressure >= 100 ? "bad" : pressure >= 85 ? "warning" : "");
@@ -160,6 +164,8 @@ const charts = [
   ["Writes per second", "writes_per_second", whole],
   ["Read latency, p99", "read_micros_p99", time],
   ["Write latency, p99", "write_micros_p99", time],
+  ["Errors per second: not applied", "not_applied_per_second", rate],
+  ["Errors per second: outcome unknown", "unknown_per_second", rate],
   ["Write pressure (limit 100 %)", "pressure_percent", percent, 100],
   ["Compaction debt", "debt_bytes", bytes],
 ];
@@ -403,6 +409,7 @@ byId("why").onsubmit = async (event) => {
       list.append(line);
     });
     const parts = [element("p", `${said.outcome}: read at ${said.level} through ${said.coordinator} in ${time(said.took_micros)}`), list];
+    if (said.kind) parts.push(element("p", `Keyspace: ${said.kind}, ${said.conflict}, replication factor ${said.replication}`, "quiet"));
     said.writes.forEach((write) => parts.push(element("p", write)));
     said.earlier.forEach((slow) => parts.push(element("p", `${clockTime(slow.ended_micros)} ${slow.kind} took ${time(slow.took_micros)}: ${slow.because}`, "quiet")));
     answer.replaceChildren(...parts);

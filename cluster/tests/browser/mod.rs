@@ -151,6 +151,8 @@ fn dashboard_shows_the_cluster(browser: &mut Chromium) {
     browser.click("nav button", "History");
     browser.says("#table td", "n4 joined");
     browser.says(".chart .scale", "0");
+    browser.says("#nodes td[data-name='errors/s']", "0");
+    browser.says(".chart h3", "Errors per second: outcome unknown");
     browser.click("#pages a", "Keyspaces");
     browser.says("#catalog td", "(default)");
     browser.says("#backups td", "n4");

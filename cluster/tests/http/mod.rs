@@ -310,6 +310,7 @@ fn the_page_loads_only_what_the_node_serves_and_keys_stay_text() {
         (200, &json!("PGI+/w=="), &json!("found, 1 bytes")),
         "{why}"
     );
+    assert_eq!(json!([why["kind"], why["conflict"], why["replication"]]), json!(["kv", "lww", 1]));
     assert!(!why["reasons"].as_array().unwrap().is_empty(), "{why}");
     let (status, problem) = served.json("GET /v1/system/nothing", b"");
     assert!(status == 400 && problem["detail"].as_str().unwrap().contains("summary, samples"), "{problem}");

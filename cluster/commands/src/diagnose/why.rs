@@ -88,6 +88,10 @@ fn text(answer: &Value) -> Vec<String> {
         string(&answer["level"]),
         string(&answer["coordinator"])
     )];
+    if let Some(kind) = answer["kind"].as_str() {
+        let conflict = string(&answer["conflict"]);
+        lines.push(format!("keyspace: {kind}, {conflict}, replication factor {}", answer["replication"]));
+    }
     if has_failed {
         lines.extend(wrapped(&format!("not read: {}", string(&answer["outcome"]))));
     }

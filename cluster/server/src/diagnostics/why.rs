@@ -74,7 +74,12 @@ pub async fn explain<W: Dial>(
     let mut earlier: Vec<Value> = slow.into_values().filter_map(Result::ok).flatten().filter(is_same).collect();
     earlier.sort_by_key(|row| std::cmp::Reverse(row["ended_micros"].as_u64()));
     earlier.truncate(EARLIER_MAX);
-    let mut found = reasons(&report, &replicas);
+    let catalog = client.system_table("keyspaces", Bytes::new(), timeout).await.unwrap_or_default();
+    let definition = catalog.into_iter().find(|row| row["keyspace"] == keyspace.as_str()).unwrap_or_default();
+    for field in ["kind", "conflict", "replication"] {
+        answer.insert(field.to_string(), definition[field].clone());
+    }
+    let mut found = reasons(&report, &replicas, definition["conflict"] == "linearizable");
     found.truncate(REASONS_MAX);
     let outcome = match &result {
         Ok(Versioned { value: Some(value), .. }) => format!("found, {} bytes", value.len()),
@@ -119,10 +124,20 @@ fn failed_fast(report: &ConsistencyReport) -> bool {
 }
 
 /// The causes of a read's latency, largest first.
-fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> Vec<Reason> {
+fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>, is_linearizable: bool) -> Vec<Reason> {
+    let required_min = if is_linearizable { report.answers.len() / 2 + 1 } else { 1 };
     let mut found = Vec::new();
     let Some((decisive, node)) = report.decisive() else {
         let was_sent = !failed_fast(report);
+        let alternative = if report.answers.len() == 1 {
+            "the keyspace has no other replica"
+        } else if report.required > required_min {
+            "a lower consistency level needs fewer replicas"
+        } else if is_linearizable {
+            "a linearizable keyspace needs a majority at every level"
+        } else {
+            "no level needs fewer replicas"
+        };
         for (node, answer) in report.answers.iter().filter(|(_, answer)| !answer.has_answered()) {
             let why = match &answer.said {
                 Said::Refused(reason) if was_sent => format!("refused: {reason}"),
@@ -131,7 +146,7 @@ fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> 
                 _ => continue,
             };
             let what = format!("{node} {why}, and {} of {} replicas are needed", report.required, report.answers.len());
-            let remedy = "check it with `stormglass top`; a lower consistency level needs fewer replicas".to_string();
+            let remedy = format!("check it with `stormglass top`; {alternative}");
             found.push(Reason { micros: report.took_micros, what, remedy });
         }
         return found;
@@ -145,12 +160,13 @@ fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> 
     let remedy = if from_disk { "more memory for its block cache" } else { "" };
     found.push(Reason { micros: engine, what: format!("the engine of {node}: {cost}"), remedy: remedy.to_string() });
     let way = decisive - engine;
-    let (what, remedy) = match node == report.coordinator {
-        true => (format!("queueing in {node}"), "check its CPU and disk load with `stormglass top`"),
-        false => (
-            format!("the network to {node}, and its queue{needed}"),
-            "a lower consistency level, a nearer node, or less load on that one",
-        ),
+    let network = format!("the network to {node}, and its queue{needed}");
+    let (what, remedy) = if node == report.coordinator {
+        (format!("queueing in {node}"), "check its CPU and disk load with `stormglass top`")
+    } else if report.required > required_min {
+        (network, "a lower consistency level, a nearer node, or less load on that one")
+    } else {
+        (network, "a nearer node, or less load on that one")
     };
     found.push(Reason { micros: way, what, remedy: remedy.to_string() });
     let rest = report.took_micros.saturating_sub(decisive);
@@ -211,7 +227,7 @@ mod tests {
             pressure: vec![],
         };
         let replicas = [(NodeId(1), engine(50)), (NodeId(2), engine(90_000))].into();
-        let found = reasons(&report(101_000, &[(1, Some(100)), (2, Some(100_000)), (3, None)]), &replicas);
+        let found = reasons(&report(101_000, &[(1, Some(100)), (2, Some(100_000)), (3, None)]), &replicas, false);
         assert_eq!(found[0].micros, 90_000);
         assert_eq!(found[0].what, "the engine of n2: 2 blocks were read from the disk");
         assert_eq!((found[1].micros, found[2].micros), (10_000, 1_000));
@@ -222,14 +238,30 @@ mod tests {
         let mut report = report(20, &[(1, None), (2, None), (3, None)]);
         let down = Answer { said: Said::Refused("down".to_string()), after_micros: Some(0), repaired: false };
         report.answers.insert(NodeId(3), down);
-        let found = reasons(&report, &BTreeMap::new());
+        let found = reasons(&report, &BTreeMap::new(), false);
         assert_eq!(found.len(), 1);
         assert!(found[0].what.starts_with("n3 is unavailable: down"), "{found:?}");
     }
 
     #[test]
+    fn a_lower_level_is_advised_only_where_it_needs_fewer_replicas() {
+        let advises = |report: &ConsistencyReport, is_linearizable| {
+            reasons(report, &BTreeMap::new(), is_linearizable)[0].remedy.contains("a lower consistency level")
+        };
+        for after in [Some(900), None] {
+            let of_three = report(900, &[(1, Some(100)), (2, after), (3, None)]);
+            let mut of_one = report(900, &[(2, after)]);
+            of_one.required = 1;
+            assert_eq!(
+                [advises(&of_three, false), advises(&of_three, true), advises(&of_one, false)],
+                [true, false, false]
+            );
+        }
+    }
+
+    #[test]
     fn silent_replicas_are_the_cause_when_too_few_respond() {
-        let found = reasons(&report(1_000_000, &[(1, Some(100)), (2, None), (3, None)]), &BTreeMap::new());
+        let found = reasons(&report(1_000_000, &[(1, Some(100)), (2, None), (3, None)]), &BTreeMap::new(), false);
         assert_eq!(found.len(), 2);
         assert!(found[0].what.starts_with("n2 did not answer, and 2 of 3"), "{found:?}");
     }
