@@ -154,10 +154,10 @@ impl DataModel for Provisional {
 
 /// A keyspace's data model with the catalog of one moment. The default keyspace has neither.
 #[derive(Clone, Default)]
-pub(crate) struct Rules(Option<(Arc<dyn DataModel>, String, Arc<Keyspaces>)>);
+pub(crate) struct Rules(Option<(Arc<dyn DataModel>, Arc<str>, Arc<Keyspaces>)>);
 
 impl Rules {
-    pub(crate) fn new(model: Arc<dyn DataModel>, name: String, catalog: Arc<Keyspaces>) -> Self {
+    pub(crate) fn new(model: Arc<dyn DataModel>, name: Arc<str>, catalog: Arc<Keyspaces>) -> Self {
         Self(Some((model, name, catalog)))
     }
 

@@ -46,7 +46,7 @@ pub(crate) struct Target {
     pub(crate) level: Level,
     pub(crate) conflict: Conflict,
     /// Empty for the default keyspace.
-    pub(crate) keyspace: String,
+    pub(crate) keyspace: Arc<str>,
     /// The remaining timeout.
     pub(crate) timeout: Duration,
     /// The time already spent waiting, such as for the keyspace lookup.
@@ -176,7 +176,8 @@ impl NodeContext {
             let coordinator = self.coordinator();
             let level = level.unwrap_or_default();
             let conflict = Conflict::Lww;
-            let Route { keyspace, timeout, .. } = route;
+            let keyspace = Arc::default();
+            let timeout = route.timeout;
             return Ok(Target { coordinator, level, conflict, keyspace, timeout, waited, model: None });
         }
         let target = Box::pin(self.resolve_named(route, level)).await?;
@@ -208,7 +209,15 @@ impl NodeContext {
         let waited = self.world.clock().now().saturating_since(started);
         let conflict = keyspace.conflict;
         let timeout = route.timeout.saturating_sub(waited);
-        Ok(Target { coordinator, level, conflict, keyspace: route.keyspace, timeout, waited, model: Some(model) })
+        Ok(Target {
+            coordinator,
+            level,
+            conflict,
+            keyspace: route.keyspace.into(),
+            timeout,
+            waited,
+            model: Some(model),
+        })
     }
 
     /// Waits until this node has applied the metadata of the epoch in which it serves.

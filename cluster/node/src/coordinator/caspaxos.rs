@@ -309,7 +309,7 @@ impl Coordinator {
             biased;
             () = pending.answered() => None,
             turn = place.turn(clock) => Some(turn),
-            () = clock.sleep_until(agreement.deadline) => None,
+            () = self.timer(agreement.deadline) => None,
         };
         // Its ballot would probably be cut off, and leave the whole batch unknown.
         let has_time = |now: Instant| agreement.deadline.saturating_since(now) >= now.saturating_since(joined) / 2;

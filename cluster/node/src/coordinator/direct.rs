@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::pin::{Pin, pin};
 
 use bytes::Bytes;
-use stormglass_world::{Clock, Instant, World};
+use stormglass_world::{Instant, World};
 
 use super::allowance::Allowance;
 use super::{Answer, ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
@@ -97,12 +97,10 @@ impl Coordinator {
         serving: Pin<&mut impl Future<Output = ReplicaReply>>,
         deadline: Instant,
     ) -> Option<ReplicaReply> {
-        // The timer is allocated only if the replica waits.
-        let timer = pin!(async { self.world.clock().sleep_until(deadline).await });
         tokio::select! {
             biased;
             reply = serving => Some(reply),
-            () = timer => None,
+            () = self.timer(deadline) => None,
         }
     }
 

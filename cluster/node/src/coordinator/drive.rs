@@ -289,7 +289,7 @@ impl Coordinator {
     pub(crate) async fn await_late(&self, late: &mut LateWrite) {
         let clock = self.world.clock();
         let deadline = late.deadline;
-        self.hear_late(late, clock.sleep_until(deadline.min(clock.now() + LATE))).await;
+        self.hear_late(late, self.timer(deadline.min(clock.now() + LATE))).await;
         if late.awaited.is_empty() {
             return;
         }

@@ -417,6 +417,11 @@ impl Coordinator {
         }
     }
 
+    /// A sleep that is allocated only when it is polled, for a wait that often ends at once.
+    async fn timer(&self, deadline: Instant) {
+        self.world.clock().sleep_until(deadline).await;
+    }
+
     fn micros_since(&self, started: Instant) -> u64 {
         self.world.clock().now().saturating_since(started).as_micros() as u64
     }

@@ -114,7 +114,7 @@ impl Coordinator {
                     _ => break (from, reply),
                 },
                 node = votes.inquiries.lost() => votes.on_lost(self, node)?,
-                () = clock.sleep_until(due.unwrap_or(until)) => match due {
+                () = self.timer(due.unwrap_or(until)) => match due {
                     Some(_) => votes.ask_the_rest(self),
                     None => return Ok(false),
                 },

@@ -39,8 +39,11 @@ pub(super) async fn forward(
     // finish would only preempt the proposer.
     let ballot = 2 * target.coordinator.retransmission_timeout(target.timeout);
     let timeout = if is_read && target.timeout >= 2 * ballot { ballot } else { target.timeout };
-    let request =
-        RegisterRequest { keyspace: target.keyspace.clone(), level: target.level.to_wire(), command: command.clone() };
+    let request = RegisterRequest {
+        keyspace: target.keyspace.to_string(),
+        level: target.level.to_wire(),
+        command: command.clone(),
+    };
     let started = clock.now();
     let mut completed = context.call_node(proposer, Box::new(request), timeout).await.unwrap_or_else(|| {
         probe("forwarding: the proposer does not answer");

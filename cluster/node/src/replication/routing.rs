@@ -138,7 +138,7 @@ impl Routed<'_> {
     fn send(&mut self, node: NodeId, now: Instant) {
         let Target { keyspace, level, timeout, .. } = self.target;
         let request =
-            RegisterRequest { keyspace: keyspace.clone(), level: level.to_wire(), command: self.next_attempt() };
+            RegisterRequest { keyspace: keyspace.to_string(), level: level.to_wire(), command: self.next_attempt() };
         let left = (self.started + *timeout).saturating_since(now);
         self.attempts.push((Some(self.context.send_to_node(node, Box::new(request), left)), now));
     }

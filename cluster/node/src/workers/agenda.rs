@@ -189,7 +189,7 @@ impl Agenda {
 
     async fn attend(&self, (keyspace, key): &Row) -> Result<(), Error> {
         let Some(store) = Store::numbered(&self.context, *keyspace, None).await? else { return Ok(()) };
-        match internal_keys::transaction_of(key).filter(|_| store.target.keyspace == TRANSACTIONS) {
+        match internal_keys::transaction_of(key).filter(|_| &*store.target.keyspace == TRANSACTIONS) {
             Some(id) => finish_abandoned(&self.context, id).await,
             None => {
                 probe("agenda: a row is proposed again for its feed");
