@@ -32,7 +32,7 @@ use engine::verify::{Report, verify};
 use engine::world::{Rng, TaskHandle as _, World as _};
 use reports::facts::ExpectationFact;
 use serde_json::Value;
-use stormglass_harness::load::LoadRecord;
+use stormglass_harness::load::{LoadCheck, LoadRecord};
 
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::setup::DATA;
@@ -245,8 +245,18 @@ impl Questioner {
         }
         self.answered(node, "its repair status", async |client| client.repair(false, TIMEOUT).await).await;
         for (table, _) in SYSTEM_TABLES.iter().copied() {
-            self.table(node, table).await;
+            if table != "requests" || !self.is_measuring_recovery(node) {
+                self.table(node, table).await;
+            }
         }
+    }
+
+    /// A run and its twin must get the same load. But only the run has a full list of slow requests, which takes a scaled-down
+    /// link half a second. So that list is read once the workload has ended.
+    fn is_measuring_recovery(&self, node: NodeId) -> bool {
+        self.plan.load_checks().iter().any(|check| matches!(check, LoadCheck::Recovery { .. }))
+            && self.plan.load.resources(node).link_bytes_per_second > 0
+            && self.simulator.now_micros() < self.zero + self.plan.workload.duration_micros
     }
 
     /// Sends a query and returns the response, if any. A timeout without a fault or a saturated resource is a violation.
