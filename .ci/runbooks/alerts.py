@@ -125,7 +125,7 @@ def alert_on_aborts(cluster: Cluster) -> None:
     prometheus = open_bank(cluster)
     with repeating(lambda: transfer(random.choice(nodes), 4), 16):
         prometheus.wait_for("TransactionsAborting")
-        assert "bank" in cluster.run("hot").text
+        cluster.wait_for_text("hot", "bank")
         assert sum(buckets.metric(node, "intents_met_total") for node in nodes) > 0
     prometheus.wait_for_silence()
 

@@ -17,6 +17,7 @@ import traceback
 from contextlib import closing
 from pathlib import Path
 
+import alerts  # noqa: F401 - it registers its procedures
 import buckets  # noqa: F401 - it registers its procedures
 from procedures import SECTIONS, Procedure
 from servers import Cluster

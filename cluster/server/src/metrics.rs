@@ -468,7 +468,7 @@ rule_files: [alerts.yaml]
 | StormglassSyncsSlow | Syncs have taken over 100 ms on average for five minutes. | See [Slow disk or link](docs/runbooks.md#slow-disk-or-link). |
 | StormglassPeerSlow | Round trips to a member have taken over 400 ms on average for five minutes. | The same. |
 | StormglassShedding | A node has refused over 1% of its requests for five minutes. | See [Overload](docs/runbooks.md#overload). |
-| StormglassFeedBehind | A change has waited a minute for its feed. | See [Stuck transactions and feeds](docs/runbooks.md#stuck-transactions-and-feeds). |
+| StormglassFeedBehind | A change has waited 90 seconds for its feed. | See [Stuck transactions and feeds](docs/runbooks.md#stuck-transactions-and-feeds). |
 | StormglassTransactionStuck | A transaction has been open for two minutes. | The same. |
 | StormglassTransactionsAborting | There has been more than one abort for every four commits for ten minutes. | See [Competing transactions](docs/runbooks.md#competing-transactions). |
 | StormglassEndpointErrors | Over 1% of DynamoDB requests have failed through no fault of the client for five minutes. | See [DynamoDB errors](docs/runbooks.md#dynamodb-errors). |
