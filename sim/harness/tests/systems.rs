@@ -185,7 +185,7 @@ fn a_panic_a_failed_start_and_a_hang_each_fail_the_run() {
 fn a_change_must_succeed_before_the_quiet_period_and_last_through_it() {
     let quiet = CRASHES.replace("keys: 2", "keys: 2, quiet: 10s");
     assert_eq!(verdict_of::<CORRECT, 0>(&quiet).0, Verdict::Holds);
-    assert_eq!(verdict_of::<IS_READ_ONLY_AFTER_A_RESTART, 0>(&quiet).1, "no recovery");
+    assert_eq!(verdict_of::<IS_READ_ONLY_AFTER_A_RESTART, 0>(CRASHES).1, "no recovery");
     assert_eq!(verdict_of::<FORGETS_AFTER_FIVE_SECONDS, 0>(&quiet).1, "not linearizable");
     assert_eq!(verdict::<FORGETS_AFTER_FIVE_SECONDS, 0>().0, Verdict::Holds);
 }

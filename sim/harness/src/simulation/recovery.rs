@@ -1,8 +1,8 @@
 //! What a system must do once all faults have healed. Each step may take a minute.
 //!
 //! ```text
-//!   every key is read ─▶ all nodes serve ─▶ they converge
-//!   with a quiet period, then:  a change succeeds, or custom requests end ─▶ no requests ─▶ they converge ─▶ every key is read
+//!   every key is read ─▶ all nodes serve ─▶ they converge ─▶ a change succeeds, or custom requests end
+//!   with a quiet period, then:  no requests ─▶ they converge ─▶ every key is read
 //! ```
 
 use super::clients::{Clients, RECOVERY_MICROS, Session, TIMED_OUT};
@@ -26,7 +26,7 @@ pub(super) async fn check<S: System, W: Workload<S>>(clients: &Clients<S, W>) ->
     let is_readable = read_everything(clients, session).await;
     await_nodes(clients).await?;
     convergence::check(clients).await;
-    is_readable.filter(|()| clients.scenario.quiet_micros > 0)?;
+    is_readable?;
     // A system may be read-only, or refuse some keys.
     let changed =
         locked(&clients.record).calls.iter().rfind(|call| call.is_acknowledged()).map(|call| call.operation.key);
@@ -36,6 +36,9 @@ pub(super) async fn check<S: System, W: Workload<S>>(clients: &Clients<S, W>) ->
         }
     } else if let Some(key) = changed {
         insist(clients, session, key, "changed", |_| clients.plain_change()).await?;
+    }
+    if clients.scenario.quiet_micros == 0 {
+        return Some(());
     }
     clients.run.simulator.sleep_micros(clients.scenario.quiet_micros).await;
     convergence::check(clients).await;

@@ -97,7 +97,7 @@ impl<const BUG: u8> CustomWorkload<Self> for Cache<BUG> {
 type Cached<const BUG: u8> = Simulation<Cache<BUG>, Custom<Cache<BUG>>>;
 
 fn sentence<const BUG: u8>() -> String {
-    let run = Cached::<BUG>::run(&Cached::<BUG>::parse("workload: { duration: 2s, quiet: 1s }").expect("it is valid"));
+    let run = Cached::<BUG>::run(&Cached::<BUG>::parse("workload: { duration: 2s }").expect("it is valid"));
     run.facts().anomalies[0].sentence.clone()
 }
 
