@@ -214,12 +214,12 @@ fn a_cluster_that_grows_rots_and_is_backed_up_during_a_drain_keeps_every_write()
     let acknowledged = ledger();
     let mut attempts = 0;
     wait_until("a backup is taken before the drain has ended", || {
-        cluster.run(1, "cluster drain n3");
         attempts += 1;
         // On a busy machine, every move can restart the checkpoint until the drain has ended.
         if attempts > 2 {
             cluster.run(1, "cluster rebalance --pause");
         }
+        cluster.run(1, "cluster drain n3");
         let is_complete = cluster.ask(1, "cluster backup").code == 0;
         cluster.run(1, "cluster rebalance --detach");
         let manifest = listed(&Path::new(&backups).join("n1"), "cluster-").into_iter().map(|(_, path)| path).max();
