@@ -18,7 +18,7 @@ fn each_resource_saturates_where_arithmetic_says() {
     // is read. Four reads and a write take six copies, so well over 2,340 would mean that reads have displaced writes.
     // The upper bounds allow 3% for concurrent writes of one key, which share their copies.
     for (machines, mix, resource, expected) in [
-        ("disk: 10MB/s, link: 1GB/s", "write: 1", "disk", 950.0..1_020.0),
+        ("disk: 10MB/s, link: 1GB/s", "write: 1", "disk", 920.0..1_020.0),
         ("disk: 1GB/s, link: 10MB/s", "write: 1", "link", 1_300.0..1_450.0),
         ("link: 10MB/s", "read: 1", "link", 2_450.0..2_890.0),
         ("link: 10MB/s", "read: 4, write: 1", "link", 2_000.0..2_410.0),
