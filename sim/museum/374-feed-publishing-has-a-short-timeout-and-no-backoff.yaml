@@ -8,7 +8,7 @@ mechanism: >-
 check: quiescence
 campaign: storm fuzz swarm
 edits:
-  - item: Store::run
+  - item: Store::route
     replace: |-
       self.context.timeout(BACKGROUND_TIMEOUT_MICROS)
     with: |-
