@@ -154,15 +154,22 @@ impl DataModel for Provisional {
 
 /// A keyspace's data model with the catalog of one moment. The default keyspace has neither.
 #[derive(Clone, Default)]
-pub(crate) struct Rules(Option<(Arc<dyn DataModel>, Arc<str>, Arc<Keyspaces>)>);
+pub(crate) struct Rules(Option<NamedKeyspace>);
+
+#[derive(Clone)]
+struct NamedKeyspace {
+    model: Arc<dyn DataModel>,
+    name: Arc<str>,
+    catalog: Arc<Keyspaces>,
+}
 
 impl Rules {
     pub(crate) fn new(model: Arc<dyn DataModel>, name: Arc<str>, catalog: Arc<Keyspaces>) -> Self {
-        Self(Some((model, name, catalog)))
+        Self(Some(NamedKeyspace { model, name, catalog }))
     }
 
     fn parts(&self) -> Option<(&dyn DataModel, Definition<'_>)> {
-        self.0.as_ref().map(|(model, name, catalog)| (&**model, Definition { name, catalog }))
+        self.0.as_ref().map(|NamedKeyspace { model, name, catalog }| (&**model, Definition { name, catalog }))
     }
 
     pub(crate) fn is_internal(&self) -> bool {

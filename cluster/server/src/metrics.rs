@@ -425,7 +425,7 @@ mod tests {
     const INTRODUCTION: &str = "# Metrics
 
 A node that serves HTTP (`stormglass serve --http 127.0.0.1:8101`) exports metrics at `/metrics` in the Prometheus text format. Times are in
-seconds and sizes in bytes, and no label holds a key or a value. A scrape probes the other replicas, and takes a second if a member does not
+seconds and sizes in bytes, and no label holds a key or a value. A scrape probes the other replicas, and takes up to two seconds if members do not
 answer. [Monitoring](docs/monitoring.md#health-checks) describes `/health` and `/ready`.
 
 ```yaml

@@ -38,7 +38,7 @@ counters! {
     transactions_committed: "Transactions that this node has committed as their coordinator.",
     transactions_cancelled: "Transactions that a condition, a unique index or a conflict has cancelled.",
     transactions_aborted: "Attempts of transactions that a competing request has aborted.",
-    transactions_recovered: "Transactions that this node has finished for a coordinator that failed.",
+    transactions_recovered: "Transactions that this node has finished because their coordinator was dead or slow.",
     background_failures: "Failed steps of background jobs, which are retried; the log names them.",
     intents_met: "Times that a request found its key held by a transaction.",
 }
@@ -73,7 +73,7 @@ impl Counters {
         }
         let recovered = since(&self.logged.recovered, self.transactions_recovered.load(Relaxed));
         if recovered > 0 {
-            tracing::info!("finished {recovered} transactions that their coordinators had left open");
+            tracing::info!("finished {recovered} transactions of coordinators that were dead or slow");
         }
         let dropped = since(&self.logged.dropped, frames_dropped);
         if dropped > 0 {

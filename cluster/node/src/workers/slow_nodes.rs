@@ -109,7 +109,9 @@ impl SlowNodeDetector {
             );
         }
         for node in before.difference(&slow) {
-            tracing::info!("{node} is no longer marked as slow");
+            if !self.context.down.has(*node) {
+                tracing::info!("{node} is no longer marked as slow");
+            }
             // The next round withdraws the report. Otherwise that node would decline its roles until the report expires.
             flow.slow_nodes.bell.notify_one();
         }

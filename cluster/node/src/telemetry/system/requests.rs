@@ -56,7 +56,8 @@ impl Ended<'_> {
         if let Some(report) = self.report {
             let replicas = report.decisive().map_or(running, |(micros, _)| micros.min(running));
             let answers = report.answers.iter().map(|(node, answer)| match answer.after_micros {
-                Some(micros) => format!("{node} {}", millis(micros)),
+                // A shared ballot may have begun before this request.
+                Some(micros) => format!("{node} {}", millis(micros.min(running))),
                 None => format!("{node} no answer"),
             });
             stages.push(format!("replicas {} ({})", millis(replicas), answers.collect::<Vec<_>>().join(", ")));
