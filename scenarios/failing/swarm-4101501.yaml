@@ -1,0 +1,35 @@
+name: "generated from seed 4101501"
+about: >-
+  Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
+  disk damage and clocks.
+seed: 4101501
+generated: true
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
+network: { latency: { median: 500us, p99: 25ms }, loss: 0%, duplicate: 0.1% }
+disk: { latency: 80us, survival: random }
+workload:
+  clients: 12
+  duration: 9s
+  timeout: 2s
+  consistency: { read: quorum, write: quorum, delete: quorum }
+  target: cells
+  burst: 4
+  compressible: false
+  rate: 50/s
+  keys: { count: 128, distribution: { zipf: 0.5 } }
+  mix: { read: 40, write: 60, delete: 5 }
+  value_bytes: 16..100
+  coordinators: any
+machines: [{ ordered: true }]
+faults:
+  - { at: 1s, slow_link: { from: [n1, n2, n4], to: [n3], latency: { median: 800ms, p99: 800ms } } }
+expect:
+  lost_writes: 0
+  ever_lost_writes: 0
+  stale_reads: 0
+  monotonic_reads: 0
+  converged: true
+  grey_failure: 5s
+  recovers_within: 4s
+at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }
