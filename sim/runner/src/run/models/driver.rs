@@ -317,6 +317,10 @@ impl Driver {
         if session.findings.has_closed_migration {
             session.prolong(AFTER_CLOSE_MICROS);
             self.run(session).await;
+            // That may have begun another migration, and paused it.
+            for keyspace in self.keyspaces.iter_mut().filter(|keyspace| keyspace.is_migrating) {
+                keyspace.finish_migration(session, false).await;
+            }
         }
         for (number, keyspace) in self.keyspaces.iter().enumerate().filter(|_| !self.groups.is_empty()) {
             for index in [None].into_iter().chain(keyspace.indexes.iter().map(Some)) {
