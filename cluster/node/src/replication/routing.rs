@@ -131,7 +131,8 @@ impl Routed<'_> {
     fn next_attempt(&self) -> RegisterCommand {
         let attempt = self.attempts.len() as u32;
         let id = self.id.map(|id| RequestId { attempt: id.attempt.saturating_add(attempt), ..id });
-        let keyspace_id = id.map(|_| self.target.coordinator.placement().keyspace()).or(self.command.keyspace_id);
+        // A proposer that has yet to learn of a truncation would take the name for the old keyspace.
+        let keyspace_id = Some(self.target.coordinator.placement().keyspace());
         RegisterCommand { id, keyspace_id, ..self.command.clone() }
     }
 

@@ -127,7 +127,7 @@ impl DataService {
         feature.or(idempotency.as_ref().map(|_| Feature::Transactions)).map_or(Ok(()), |it| require(&target, it))?;
         command.options = self.settle_options(&target, command.options).await?;
         if command.keyspace_id.is_some_and(|id| id != target.coordinator.placement().keyspace()) {
-            let reason = "the keyspace was truncated or created again while the write was under way";
+            let reason = "the keyspace was truncated or created again while the request was under way";
             return Err(Error::not_applied(ErrorCode::Unavailable, reason));
         }
         if call.is_forwarded {
