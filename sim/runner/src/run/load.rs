@@ -8,6 +8,7 @@ use stormglass_harness::load::{Attempt, Ending, LoadRecord, Metering, Subject, T
 use super::liveness::is_answered;
 use super::nodes::Cluster;
 use super::sessions::{ClientObservations, client_id};
+use super::workloads::cells::READ_IS_DISCARDED;
 use super::{Injected, Progress, Study, sealed};
 use crate::history::Outcome;
 use crate::scenario::{Check, Scenario};
@@ -46,8 +47,9 @@ pub(super) async fn finish(
     let mut attempts = Vec::new();
     for operation in &clients.history.operations {
         let Ok(node) = operation.coordinator.parse() else { continue };
-        let ending = match operation.outcome {
+        let ending = match &operation.outcome {
             _ if is_answered(&operation.outcome, clients.swaps.get(&operation.id)) => Ending::Served,
+            Outcome::Fail { reason } if reason == READ_IS_DISCARDED => Ending::Served,
             Outcome::Unknown { .. } => Ending::Unknown,
             _ => Ending::Refused,
         };

@@ -37,6 +37,9 @@ const QUALIFIER: &[u8] = b"value";
 /// The value of a cell that is deleted immediately.
 const FLEETING: &[u8] = b"fleeting";
 
+/// The reason in the history for a read that the node has served, but that such a cell makes useless for the checkers.
+pub(in crate::run) const READ_IS_DISCARDED: &str = "a cell that is about to go has taken the place of another";
+
 pub(super) struct Cells;
 
 impl Workload for Cells {
@@ -174,10 +177,7 @@ async fn read<W: ClusterWorld>(
         next = page.next;
         if next.is_none() {
             if cells.iter().any(|cell| cell.value == FLEETING) {
-                return Err(Failure::not_applied(
-                    FailureKind::Refused,
-                    "a cell that is about to go has taken the place of another",
-                ));
+                return Err(Failure::not_applied(FailureKind::Refused, READ_IS_DISCARDED));
             }
             return Ok(contents(cells.iter().map(|cell| &cell.value[..])));
         }
