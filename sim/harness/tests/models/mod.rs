@@ -90,7 +90,7 @@ impl<const BUG: u8> CustomWorkload<Self> for Cache<BUG> {
 
     fn check_history(call: &CacheCall, all: &[CacheCall]) -> Result<(), String> {
         let Some(put) = call.reply.clone().flatten().map(Command::Put) else { return Ok(()) };
-        all.iter().any(|other| other.request == put).then_some(()).ok_or("nobody put it there".to_string())
+        all.iter().any(|other| other.request == put).then_some(()).ok_or("no client put it".to_string())
     }
 }
 
@@ -112,7 +112,7 @@ fn each_bug_is_reported_in_the_terms_of_the_workload() {
     for (sentence, words) in [
         (sentence::<EXPIRES_EARLY>(), "Get -> None on key"),
         (sentence::<NEVER_EXPIRES>(), "Get -> Some(\"v"),
-        (sentence::<MIXES_KEYS>(), "is rejected: nobody put it there"),
+        (sentence::<MIXES_KEYS>(), "is rejected: no client put it"),
         (sentence::<PUTS_GET_STUCK>(), "times out although"),
         (sentence::<MODEL_PANICS>(), "the model is wrong"),
     ] {

@@ -10,7 +10,7 @@ use super::ENTROPY;
 use crate::current;
 use crate::escapes::{self, Escape};
 
-/// Above every real process id, so that a signal for a simulated one reaches nobody.
+/// Above every real process id, so that a signal for a simulated one reaches no process.
 const FIRST_PID: pid_t = 5_000_000;
 
 fn wall_time() -> Duration {
