@@ -1,6 +1,7 @@
 //! A TCP connection and its halves.
 //!
-//! Some reads return only a part of what has arrived, which exposes code that takes one read for one message.
+//! Some reads return only a part of what has arrived, which exposes code that takes one read for one message. Some large
+//! writes accept only a part, which exposes `write` in the place of `write_all`.
 
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
@@ -19,6 +20,10 @@ use super::address::{ToSocketAddrs, ip_of, peer_at};
 use crate::current::{Process, locked};
 
 const SHORT_READ_ONE_IN: u64 = 16;
+const SHORT_WRITE_ONE_IN: u64 = 16;
+
+/// The smallest send buffer of Linux. A write of this size is short only if the buffer is full.
+const WHOLE_WRITE_BYTES: usize = 4_096;
 
 /// Like `tokio::net::TcpStream`.
 #[derive(Debug)]
@@ -49,7 +54,10 @@ impl Socket {
     }
 
     fn poll_write(&mut self, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        let written = Pin::new(&mut self.stream).poll_write(context, bytes);
+        let is_short = bytes.len() > WHOLE_WRITE_BYTES && self.rng.chance(1, SHORT_WRITE_ONE_IN);
+        let length =
+            if is_short { self.rng.within(WHOLE_WRITE_BYTES as u64..bytes.len() as u64) as usize } else { bytes.len() };
+        let written = Pin::new(&mut self.stream).poll_write(context, &bytes[..length]);
         self.is_full = written.is_pending();
         written
     }

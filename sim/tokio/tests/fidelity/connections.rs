@@ -86,6 +86,27 @@ fn a_writer_with_a_full_buffer_learns_of_a_power_loss() {
 }
 
 #[test]
+fn some_large_writes_are_short_although_the_buffer_has_room() {
+    let lengths_written = |length: usize| {
+        alone(1, async move {
+            let listener = TcpListener::bind("n1:7").await.unwrap();
+            let mut client = TcpStream::connect("n1:7").await.unwrap();
+            let mut server = listener.accept().await.unwrap().0;
+            let mut lengths = BTreeSet::new();
+            for _ in 0..200 {
+                let written = client.write(&vec![0; length]).await.unwrap();
+                server.read_exact(&mut vec![0; written]).await.unwrap();
+                lengths.insert(written);
+            }
+            lengths
+        })
+    };
+    assert_eq!(lengths_written(4_096), [4_096].into());
+    let lengths = lengths_written(20_000);
+    assert!(lengths.len() > 1 && lengths.contains(&20_000), "{lengths:?}");
+}
+
+#[test]
 fn a_killed_process_closes_or_resets() {
     let kinds: BTreeSet<_> = (1..=20).map(|seed| error_after(seed, Fault::Kill, read)).collect();
     assert_eq!(kinds, [Some(ErrorKind::UnexpectedEof), Some(ErrorKind::ConnectionReset)].into());
