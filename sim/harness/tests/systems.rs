@@ -28,6 +28,7 @@ const CANNOT_RESUME_A_CLEANUP: u8 = 10;
 const OVERRUNS_ITS_LIMIT: u8 = 11;
 const IS_READ_ONLY_AFTER_A_RESTART: u8 = 12;
 const FORGETS_AFTER_FIVE_SECONDS: u8 = 13;
+const REFUSES_EVERY_CAS: u8 = 14;
 
 const KEYS_MAX: Limit<u64> = Limit::new("keys", 1_000, 1);
 
@@ -120,6 +121,9 @@ impl<const BUG: u8, const MODEL: usize> Workload<Lists<BUG>> for As<MODEL> {
         }
         if BUG == FORGETS_AFTER_FIVE_SECONDS && stormglass_harness::true_time().as_secs() >= 5 {
             return Ok(Reply::Value(None));
+        }
+        if BUG == REFUSES_EVERY_CAS && matches!(request, Request::Cas { .. }) {
+            return Err(Error::not_applied("it is not implemented"));
         }
         if BUG == IS_SLOW {
             Host::current().expect("it runs on a node").sleep(Duration::from_secs(3)).await;
@@ -424,6 +428,13 @@ fn a_campaign_shuts_nodes_down_and_names_the_condition_that_never_held() {
     assert_eq!(results.never_hit, ["a node stops with the largest value"]);
     let actions: Vec<_> = results.uncovered.iter().filter(|phrase| phrase.contains("action")).collect();
     assert_eq!(actions, ["the action `refuse`, which never succeeded"]);
+}
+
+#[test]
+fn a_campaign_names_the_request_that_never_succeeded() {
+    let results = Simulation::<Lists<REFUSES_EVERY_CAS>, As<1>>::fuzz(&Limits::seeds(1..=5));
+    let requests: Vec<_> = results.uncovered.iter().filter(|phrase| phrase.contains("request")).collect();
+    assert_eq!(requests, ["the request `cas`, which never succeeded"]);
 }
 
 /// Connects to a port on which nothing listens.

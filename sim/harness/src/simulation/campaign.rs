@@ -136,6 +136,8 @@ pub(super) struct SystemCampaign<'s> {
     has_hung: AtomicBool,
     /// Whether each action has succeeded in any run.
     actions: Mutex<BTreeMap<String, bool>>,
+    /// The same for each kind of request.
+    requests: Mutex<BTreeMap<String, bool>>,
     /// The results so far, and the failures by cause.
     totals: Mutex<(CampaignResults, Summary)>,
 }
@@ -152,6 +154,8 @@ struct Details {
     #[serde(default)]
     actions: BTreeMap<String, bool>,
     #[serde(default)]
+    requests: BTreeMap<String, bool>,
+    #[serde(default)]
     uncovered: BTreeSet<String>,
 }
 
@@ -166,6 +170,7 @@ impl SystemCampaign<'_> {
             has_replays: true,
             has_hung: AtomicBool::new(false),
             actions: Mutex::default(),
+            requests: Mutex::default(),
             totals: Mutex::new((results, Summary::default())),
         }
     }
@@ -215,6 +220,10 @@ impl SystemCampaign<'_> {
         let (mut results, failures) = std::mem::take(&mut *locked(&self.totals));
         for (name, _) in locked(&self.actions).iter().filter(|(_, has_succeeded)| !**has_succeeded) {
             results.uncovered.insert(format!("the action `{name}`, which never succeeded"));
+        }
+        let requests = std::mem::take(&mut *locked(&self.requests));
+        for (name, _) in requests.iter().filter(|(_, has_succeeded)| !**has_succeeded).take(uncovered::LISTED_MAX) {
+            results.uncovered.insert(format!("the request `{name}`, which never succeeded"));
         }
         results.runs = summary.runs;
         results.resumed = resumed.unwrap_or(0);
@@ -289,6 +298,7 @@ impl Campaign for SystemCampaign<'_> {
             hits,
             probes: self.sometimes.iter().filter(is_hit).map(ToString::to_string).collect(),
             actions: run.data.actions.clone(),
+            requests: run.data.requests.clone(),
             uncovered: run.uncovered().clone(),
         })
     }
@@ -306,11 +316,14 @@ impl Campaign for SystemCampaign<'_> {
     }
 
     fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
-        let Details { first_verdict, first_failure, hits, probes, actions, uncovered } = record.details()?;
+        let Details { first_verdict, first_failure, hits, probes, actions, requests, uncovered } = record.details()?;
         let (results, failures) = &mut *locked(&self.totals);
         results.never_hit.retain(|probe| !probes.iter().any(|hit| hit == probe));
         for (name, has_succeeded) in actions {
             *locked(&self.actions).entry(name).or_default() |= has_succeeded;
+        }
+        for (name, has_succeeded) in requests {
+            *locked(&self.requests).entry(name).or_default() |= has_succeeded;
         }
         if results.uncovered.len() < uncovered::LISTED_MAX {
             results.uncovered.extend(uncovered);

@@ -70,6 +70,15 @@ impl Record {
         self.calls.iter().take(self.workload_calls.unwrap_or(usize::MAX)).filter(|call| call.is_acknowledged()).count()
     }
 
+    /// Whether each kind of request has ever succeeded, by its name in the history.
+    pub(super) fn requests(&self) -> BTreeMap<String, bool> {
+        let mut requests = BTreeMap::new();
+        for call in &self.calls {
+            *requests.entry(call.request().0.to_string()).or_default() |= matches!(call.ended, Some((_, Ok(_))));
+        }
+        requests
+    }
+
     pub(super) fn invoke(&mut self, mut call: Call) -> usize {
         if let (Some(model), Request::Custom { row }) = (&self.model, call.operation.request) {
             call.request_text = Some(model.request_text(row));
