@@ -437,6 +437,38 @@ fn a_campaign_names_the_request_that_never_succeeded() {
     assert_eq!(requests, ["the request `cas`, which never succeeded"]);
 }
 
+#[test]
+fn a_verdict_names_pauses_unless_the_system_or_the_scenario_has_them() {
+    #[derive(Default)]
+    struct NeverPaused;
+
+    impl System for NeverPaused {
+        type Node = ();
+        const FAULTS: &[&str] = &["crash"];
+
+        async fn start(&self, _: Host) -> Result<(), Error> {
+            Ok(())
+        }
+    }
+
+    impl Workload<Self> for NeverPaused {
+        const MODEL: Model = Model::Register;
+        const LINEARIZABLE: bool = false;
+
+        async fn invoke(&self, _: &(), operation: Operation) -> Result<Reply, Error> {
+            Ok(if operation.request == Request::Read { Reply::Value(None) } else { Reply::Done })
+        }
+    }
+
+    let names_pauses = |run: stormglass_harness::Run| run.uncovered().iter().any(|phrase| phrase.contains("pauses"));
+    let run = |text: &str| Simulation::<NeverPaused>::run(&Simulation::<NeverPaused>::parse(text).unwrap());
+    let calm = "workload: { duration: 1s }";
+    assert!(names_pauses(run(calm)));
+    assert!(!names_pauses(run(&format!("{calm}\nfaults: [{{ at: 1ms, for: 1ms, pause: {{ node: n1 }} }}]"))));
+    type Paused = Simulation<Lists<CORRECT>, As<0>>;
+    assert!(!names_pauses(Paused::run(&Paused::parse(calm).unwrap())));
+}
+
 /// Connects to a port on which nothing listens.
 #[derive(Default)]
 struct Remote;

@@ -21,6 +21,7 @@ pub(super) fn of<S: System, W: Workload<S>>(scenario: &Scenario, executed: &Exec
     let has_network_faults = crate::fault::all().any(|fault| fault.is_of_the_network() && keys.contains(&fault.key));
     let gaps = [
         (lacks(&["crash", "rolling_restart"]), "crashes; add `crash` to System::FAULTS"),
+        (lacks(&["pause"]), "pauses; add `pause` to System::FAULTS"),
         (sealed.counters.messages_sent > 0 && !has_network_faults, "network faults; add `partition` to System::FAULTS"),
         (sealed.counters.disk.appends > 0 && lacks(&["disk_error"]), "I/O errors; add `disk_error` to System::FAULTS"),
         (
