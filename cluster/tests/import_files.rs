@@ -1,10 +1,12 @@
 //! Imports that need the user's attention, and exports whose name states their format.
 
-use std::fs;
+use std::time::Duration;
+use std::{fs, thread};
 
 use serde_json::Value;
 
 use crate::http::served::Served;
+use crate::support::{ClusterFiles, stormglass};
 
 #[test]
 fn a_corrected_file_resumes_and_replaced_rows_are_reported() {
@@ -26,6 +28,38 @@ fn a_corrected_file_resumes_and_replaced_rows_are_reported() {
         [400, 0, 10, 98]
     );
     assert_eq!(served.must("scan --all").lines().count(), 390);
+}
+
+#[test]
+fn an_import_that_began_before_the_cluster_formed_resumes() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = ClusterFiles::new(folder.path(), 3, "");
+    let file = folder.path().join("rows.csv");
+    let rows = |last: &str| {
+        let good: String = (0..40).map(|number| format!("k{number},1\n")).collect();
+        format!("id,n\n{good}last,{last}\n")
+    };
+    let import = |more: &str| {
+        let options = "--key id --type n=number --max-errors 0 --batch-size 8 --timeout 30s --json";
+        let words = format!("import {} {options} --node {} {more}", file.display(), cluster.address(1));
+        stormglass(&words.split_whitespace().collect::<Vec<_>>())
+    };
+    fs::write(&file, rows("n/a")).unwrap();
+    let _first = cluster.serve(1);
+    let (stopped, _others) = thread::scope(|scope| {
+        let early = scope.spawn(|| import(""));
+        thread::sleep(Duration::from_millis(500));
+        let others = [cluster.serve(2), cluster.serve(3)];
+        (early.join().unwrap(), others)
+    });
+    assert_eq!(stopped.code, 2, "{stopped:?}");
+
+    fs::write(&file, rows("0")).unwrap();
+    let resumed = import("--resume");
+    assert_eq!(resumed.code, 0, "{resumed:?}");
+    let summary: Value = serde_json::from_str(&resumed.out).unwrap();
+    assert_eq!(summary["imported"], 41, "{summary}");
+    assert_eq!(summary["resumed_after"], 40, "{summary}");
 }
 
 #[test]

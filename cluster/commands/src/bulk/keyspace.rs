@@ -11,7 +11,7 @@ use stormglass_server::members::status_of;
 
 use super::format::Model;
 use crate::arguments::Asked;
-use crate::connection::{connect, document};
+use crate::connection::{connect, document, wait_for};
 use crate::error::{Failed, query_failed};
 
 #[derive(Debug, Clone, Args)]
@@ -44,12 +44,7 @@ pub(super) struct Keyspace {
 impl KeyspaceArguments {
     pub(super) async fn look_up(&self) -> Result<Keyspace, Failed> {
         let Self { keyspace: name, consistency, asked } = self;
-        let cluster = match status_of(&mut connect(&asked.address).await?, asked.timeout).await.map_err(query_failed) {
-            Ok(status) => status.cluster,
-            // A cluster with static membership has no metadata group.
-            Err(failed) if failed.code().is_caller_error() => 0,
-            Err(failed) => return Err(failed),
-        };
+        let cluster = cluster_id(asked).await?;
         let is_local = *consistency == Some(Level::LocalQuorum);
         if name.is_empty() {
             return Ok(Keyspace {
@@ -79,6 +74,24 @@ impl KeyspaceArguments {
             is_linearizable: settings.conflict == Conflict::Linearizable,
         })
     }
+}
+
+/// The id of the node's cluster, or 0 with static membership. Waits while the cluster forms: a checkpoint that was written without the
+/// id could not be resumed.
+async fn cluster_id(asked: &Asked) -> Result<u64, Failed> {
+    let mut client = connect(&asked.address).await?;
+    let known =
+        wait_for(asked.timeout, async || match status_of(&mut client, asked.timeout).await.map_err(query_failed) {
+            Ok(status) if status.cluster == 0 => None,
+            Ok(status) => Some(Ok(status.cluster)),
+            // A cluster with static membership has no metadata group.
+            Err(failed) if failed.code().is_caller_error() => Some(Ok(0)),
+            Err(failed) => Some(Err(failed)),
+        });
+    known.await.unwrap_or_else(|| {
+        let reason = format!("the node at {} is in no cluster yet; see `stormglass cluster status`", asked.address);
+        Err(Failed::new(ErrorCode::NoCluster, reason))
+    })
 }
 
 /// The options of every write of an import or a batch.
