@@ -11,10 +11,11 @@
 //! level). A job must therefore include every overlapping table between its newest input and its output. `pick` asserts this.
 //!
 //! `strategy` defines the target shape, `job` describes a compaction, `pick` chooses one, `filters` allocates Bloom filter memory, and
-//! `rewrite` executes a merge and checks that no entry was lost.
+//! `rewrite` executes a merge and checks that no entry was lost. `pace` sizes its reads and appends.
 
 mod filters;
 mod job;
+mod pace;
 mod pick;
 mod rewrite;
 mod strategy;

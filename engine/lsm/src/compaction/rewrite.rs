@@ -10,10 +10,10 @@
 //! All versions of a key go to the same table. Nothing references an unfinished output; the caller or the next open removes it.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::pace::Pace;
 use crate::cursor::{At, Cursor, Seek};
 use crate::erased::{AnyDisk, AnyFile};
 use crate::error::Error;
@@ -23,13 +23,6 @@ use crate::merge::Stripes;
 use crate::merge::retain::{Dropped, Readers, Retain};
 use crate::table::{Builder, TableOptions};
 use crate::world::{Disk, DiskError, DiskErrorKind, Instant, Limit};
-
-/// Bounds on the size of one append. On a slow device WAL writes queue behind each append, so its size adapts to the device's speed.
-const WRITE_BYTES_MIN: usize = 8 * 1024;
-const WRITE_BYTES_MAX: usize = 512 * 1024;
-
-/// Target upper bound on the duration of one append.
-const WRITE_TIME_MAX: Duration = Duration::from_millis(4);
 
 /// Entries processed between checks for cancellation.
 const STEP_ENTRIES: Limit<usize> = Limit::new("entries in a step of a table rewrite", 4096, 1);
@@ -114,7 +107,7 @@ pub(crate) trait Surroundings: Send {
     fn next_table(&mut self) -> (u64, PathBuf);
     /// Whether the job should abort.
     fn is_stopped(&self) -> bool;
-    /// The monotonic time, used to time appends.
+    /// The monotonic time, used to time reads and appends.
     fn now(&self) -> Instant;
     /// The disk space that the job must leave to other writers.
     fn bytes_kept_free(&self) -> u64;
@@ -130,18 +123,24 @@ pub(crate) async fn rewrite<C: Cursor, S: Surroundings>(
     let mut retain = Retain::new(readers, tombstones);
     let mut writer = Writer::new(plan, tombstones.kept(readers));
     let mut books = Books::default();
+    cursor.set_readahead(writer.pace.read_bytes);
     cursor.seek(Seek::First);
     // Check before each await: a step usually needs I/O before it reaches `STEP_ENTRIES`.
     while !surroundings.is_stopped() {
         match step(&mut cursor, &mut retain, &mut writer, &mut books) {
-            Step::Load => cursor.load().await?,
+            Step::Load => {
+                let began = surroundings.now();
+                cursor.load().await?;
+                writer.pace.note_read(surroundings.now().saturating_since(began));
+                cursor.set_readahead(writer.pace.read_bytes);
+            }
             Step::Look => {}
             Step::Begin => writer.begin(disk, surroundings).await?,
             Step::Write => {
                 writer.check_space(disk, surroundings.bytes_kept_free()).await?;
                 let began = surroundings.now();
                 writer.write().await?;
-                writer.pace(surroundings.now().saturating_since(began));
+                writer.pace.note_write(surroundings.now().saturating_since(began));
             }
             Step::Finish => writer.finish(&mut books).await?,
             Step::End => return Ok(Some((writer.outputs, books))),
@@ -195,7 +194,7 @@ fn step<C: Cursor>(cursor: &mut C, retain: &mut Retain<'_>, writer: &mut Writer<
         let buffered_bytes = builder.buffered_bytes();
         writer.added(entry.key);
         cursor.next();
-        if buffered_bytes >= writer.write_bytes {
+        if buffered_bytes >= writer.pace.write_bytes {
             return Step::Write;
         }
     }
@@ -215,8 +214,7 @@ struct Writer<'a> {
     tombstones_written: usize,
     /// Number of `cut_at` keys already passed.
     cuts_passed: usize,
-    /// Bytes of the next append.
-    write_bytes: usize,
+    pace: Pace,
 }
 
 impl<'a> Writer<'a> {
@@ -230,7 +228,7 @@ impl<'a> Writer<'a> {
             tombstones,
             tombstones_written: 0,
             cuts_passed: 0,
-            write_bytes: WRITE_BYTES_MIN,
+            pace: Pace::new(),
         }
     }
 
@@ -307,15 +305,6 @@ impl<'a> Writer<'a> {
     async fn write(&mut self) -> Result<(), DiskError> {
         let (_, builder) = self.builder.as_mut().expect("an output table is open for writing");
         builder.write_buffered().await
-    }
-
-    /// Makes the next append larger or smaller, by how long the last one took.
-    fn pace(&mut self, took: Duration) {
-        if took > WRITE_TIME_MAX {
-            self.write_bytes = (self.write_bytes / 2).max(WRITE_BYTES_MIN);
-        } else if took < WRITE_TIME_MAX / 2 {
-            self.write_bytes = (self.write_bytes * 2).min(WRITE_BYTES_MAX);
-        }
     }
 
     async fn finish(&mut self, books: &mut Books) -> Result<(), DiskError> {

@@ -67,4 +67,8 @@ impl<C: Cursor> Cursor for Survivors<'_, C> {
         self.skip_deleted();
         Ok(())
     }
+
+    fn set_readahead(&mut self, bytes: usize) {
+        self.inner.set_readahead(bytes);
+    }
 }

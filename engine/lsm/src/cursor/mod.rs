@@ -51,4 +51,6 @@ pub(crate) trait Cursor: Send {
     /// Loads the block that the last move needs and completes the move. Does nothing unless `at()` is `Unloaded`.
     /// Afterwards `at()` may be `Unloaded` again.
     fn load(&mut self) -> impl Future<Output = Result<(), Error>> + Send;
+    /// Sets how many bytes a later load reads from a table at once. Does nothing for entries in memory.
+    fn set_readahead(&mut self, _bytes: usize) {}
 }

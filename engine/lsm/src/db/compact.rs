@@ -33,8 +33,8 @@ use crate::table::CursorSettings;
 use crate::version::{OpenTable, RunCursor, Source, VersionEdit};
 use crate::world::{Clock, Disk, DiskErrorKind, Instant, Limit, Tasks, World, linger, probe};
 
-/// Bytes that a merge reads from a table at once.
-pub(super) const READAHEAD_BYTES: Limit<usize> = Limit::new("bytes of readahead in a compaction", 256 * 1024, 128);
+/// For background reads. A rewrite sets the readahead itself.
+pub(super) const UNCACHED: CursorSettings = CursorSettings { fill_cache: false, readahead_bytes: 0 };
 
 /// The number of recent jobs kept for the statistics.
 const RECENT_JOBS: Limit<usize> = Limit::new("compaction reports kept", 32, 1);
@@ -286,8 +286,7 @@ async fn merge(core: &Arc<Core>, job: &Job) -> Result<Books, Error> {
     }
     let oldest = tables().map(|table| table.facts.created_micros).min();
     plan.created_micros = oldest.unwrap_or(plan.created_micros);
-    let settings = CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES.get() };
-    let sources = inputs.iter().map(|run| Source::Run(RunCursor::new(run.clone(), settings))).collect();
+    let sources = inputs.iter().map(|run| Source::Run(RunCursor::new(run.clone(), UNCACHED))).collect();
     let cursor: MergeCursor<Source> = MergeCursor::new(sources);
     let mut making = Making::new(core);
     let input = Input { cursor, tombstones: &tombstones, readers: &readers, plan: &plan };

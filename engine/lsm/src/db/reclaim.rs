@@ -19,7 +19,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::Db;
-use super::compact::{READAHEAD_BYTES, remove_files, replace_with};
+use super::compact::{UNCACHED, remove_files, replace_with};
 use super::core::Core;
 use super::flush::{Job as Making, open_outputs};
 use super::handle::Handle;
@@ -34,7 +34,7 @@ use crate::format::properties::Tally;
 use crate::merge::retain::Readers;
 use crate::merge::{Fragments, Stripes};
 use crate::shape::{Added, Edit, HasFacts, Place, Shape, TableFacts};
-use crate::table::{CursorSettings, table_name};
+use crate::table::table_name;
 use crate::version::OpenTable;
 use crate::world::{Clock, DiskError, Limit, TaskHandle, Tasks, World, probe};
 
@@ -185,7 +185,7 @@ impl ReclaimerState {
         let Some(newest) = newest.filter(|newest| self.measured.tables.get(&facts.number) < Some(newest)) else {
             return Ok(false);
         };
-        let cursor = open.table.cursor(CursorSettings { fill_cache: false, readahead_bytes: 0 });
+        let cursor = open.table.cursor(UNCACHED);
         let tally = &open.table.properties().tally;
         let is_due =
             frees_enough(cursor, &tombstones, tally.raw_key_bytes + tally.raw_value_bytes, self.measured.bytes_min)
@@ -312,7 +312,7 @@ async fn write_survivors(
     let is_current = snapshots.first().is_none_or(|oldest| *oldest >= facts.max_sequence);
     let mut gaps = open.table.quarantine().gaps();
     gaps.retain(|gap| is_current && deleted.hides(&gap.start, &gap.end, facts.max_sequence));
-    let mut cursor = open.table.cursor(CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES.get() });
+    let mut cursor = open.table.cursor(UNCACHED);
     cursor.skip_blocks(gaps.iter().map(|gap| gap.offset));
     let readers = Readers { snapshots, is_bottom: false, expired_until_micros: 0 };
     let tombstones = Stripes::new(open.table.range_tombstones().to_vec(), &readers);

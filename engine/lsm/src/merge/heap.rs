@@ -160,4 +160,8 @@ impl<C: Cursor> Cursor for MergeCursor<C> {
         }
         Ok(())
     }
+
+    fn set_readahead(&mut self, bytes: usize) {
+        self.sources.iter_mut().for_each(|source| source.set_readahead(bytes));
+    }
 }

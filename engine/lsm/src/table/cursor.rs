@@ -139,6 +139,10 @@ impl<F: File> Table<F> {
 }
 
 impl<F: File> Cursor for TableCursor<F> {
+    fn set_readahead(&mut self, bytes: usize) {
+        self.settings.readahead_bytes = bytes;
+    }
+
     fn at(&self) -> At {
         match self.state {
             State::Entry => At::Entry,

@@ -196,6 +196,13 @@ impl Cursor for RunCursor {
         }
         Ok(())
     }
+
+    fn set_readahead(&mut self, bytes: usize) {
+        self.settings.readahead_bytes = bytes;
+        if let Some((_, cursor)) = &mut self.current {
+            cursor.set_readahead(bytes);
+        }
+    }
 }
 
 /// What a merge reads from.
@@ -225,6 +232,12 @@ impl Source {
 }
 
 impl Cursor for Source {
+    fn set_readahead(&mut self, bytes: usize) {
+        if let Self::Run(cursor) = self {
+            cursor.set_readahead(bytes);
+        }
+    }
+
     fn at(&self) -> At {
         match self {
             Self::Memtable(cursor) => cursor.at(),

@@ -1,0 +1,78 @@
+//! The sizes of a rewrite's reads and appends. On a slow device the WAL and clients' reads queue behind each of them, so they start small,
+//! and double while they are quick.
+
+use std::time::Duration;
+
+use crate::world::Limit;
+
+const BYTES_MIN: usize = 8 * 1024;
+const WRITE_BYTES_MAX: usize = 512 * 1024;
+const READ_BYTES_MAX: Limit<usize> = Limit::new("bytes of readahead in a compaction", 256 * 1024, 128);
+
+/// How long one append should take at most. It usually reaches only the page cache.
+const WRITE_TIME_MAX: Duration = Duration::from_millis(4);
+
+/// How long one read should take at most, unless the device's latency alone comes close to that.
+const READ_TIME_MAX: Duration = Duration::from_millis(50);
+
+/// A read may take this many times as long as the quickest. On a device that is slow to respond, smaller reads would only be more.
+const LATENCIES_PER_READ: u32 = 8;
+
+/// The sizes of the next read and the next append.
+#[derive(Debug)]
+pub(super) struct Pace {
+    pub(super) read_bytes: usize,
+    pub(super) write_bytes: usize,
+    quickest_read: Duration,
+}
+
+impl Pace {
+    pub(super) fn new() -> Self {
+        Self { read_bytes: BYTES_MIN.min(READ_BYTES_MAX.get()), write_bytes: BYTES_MIN, quickest_read: Duration::MAX }
+    }
+
+    pub(super) fn note_read(&mut self, took: Duration) {
+        self.quickest_read = self.quickest_read.min(took);
+        let time_max = READ_TIME_MAX.max(self.quickest_read.saturating_mul(LATENCIES_PER_READ));
+        self.read_bytes = resized(self.read_bytes, took, time_max).min(READ_BYTES_MAX.get());
+    }
+
+    pub(super) fn note_write(&mut self, took: Duration) {
+        self.write_bytes = resized(self.write_bytes, took, WRITE_TIME_MAX).min(WRITE_BYTES_MAX);
+    }
+}
+
+fn resized(bytes: usize, took: Duration, time_max: Duration) -> usize {
+    if took > time_max {
+        (bytes / 2).max(BYTES_MIN)
+    } else if took < time_max / 2 {
+        bytes * 2
+    } else {
+        bytes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The largest of twenty reads from a device, after one of an index block.
+    fn largest_read(latency_micros: u64, bytes_per_second: u64) -> usize {
+        let mut pace = Pace::new();
+        pace.note_read(Duration::from_micros(latency_micros));
+        let mut largest = 0;
+        for _ in 0..20 {
+            largest = largest.max(pace.read_bytes);
+            let transfer_micros = pace.read_bytes as u64 * 1_000_000 / bytes_per_second;
+            pace.note_read(Duration::from_micros(latency_micros + transfer_micros));
+        }
+        largest
+    }
+
+    #[test]
+    fn reads_stay_small_only_where_their_size_makes_them_slow() {
+        assert_eq!(largest_read(100, 500_000), 16 * 1024);
+        assert_eq!(largest_read(100, 500_000_000), 256 * 1024);
+        assert_eq!(largest_read(200_000, 500_000_000), 256 * 1024);
+    }
+}
