@@ -62,7 +62,8 @@ impl Machine {
                 _ if next <= start => return self.send_snapshot(to),
                 Mode::Snapshot { .. } | Mode::Probe { is_waiting: true } => return,
                 Mode::Probe { is_waiting } => *is_waiting = true,
-                Mode::Stream(sent) if sent.len() >= settings.messages_in_flight => {
+                // An empty append takes no place in the window, and may carry a commit that the follower waits for.
+                Mode::Stream(sent) if sent.len() >= settings.messages_in_flight && next <= last => {
                     probe("raft: the window of appends is full");
                     return;
                 }
@@ -245,7 +246,37 @@ impl Machine {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Body, HardState, Settings, Stored};
+    use crate::{Body, HardState, Membership, Outputs, Settings, Stored};
+
+    /// Persists and delivers everything that follows from `outputs` of n1, except the messages of `mute`.
+    fn settle(machines: &mut [Machine], outputs: Outputs, mute: Option<NodeId>) {
+        let mut pending = vec![(0, outputs)];
+        while let Some((place, outputs)) = pending.pop() {
+            if let Some((_, mark)) = outputs.persist {
+                pending.push((place, machines[place].persisted(mark)));
+            }
+            for message in outputs.messages.into_iter().chain(outputs.replies) {
+                if Some(message.from) != mute {
+                    let to = usize::from(message.to.0) - 1;
+                    pending.insert(0, (to, machines[to].receive(message)));
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_follower_with_a_full_window_learns_of_a_commit_without_a_heartbeat() {
+        let nodes = [1, 2, 3].map(NodeId);
+        let settings = Settings { messages_in_flight: 1, ..Settings::default() };
+        let mut machines =
+            nodes.map(|node| Machine::new(node, settings, Stored::founding(Membership::settled(nodes, []))));
+        let election = machines[0].time_out();
+        settle(&mut machines, election, None);
+
+        let (index, outputs) = machines[0].propose(vec!["command".into()]).unwrap();
+        settle(&mut machines, outputs, Some(NodeId(3)));
+        assert_eq!(machines.map(|machine| machine.committed), [index; 3]);
+    }
 
     #[test]
     fn only_a_current_leader_that_replaces_an_applied_entry_is_a_contradiction() {
