@@ -14,10 +14,12 @@ const CROSSINGS: u32 = 4;
 impl Coordinator {
     /// Whether frames are waiting for several of these nodes. For one alone, the fault is probably that node's.
     pub(crate) fn is_congested(&self, nodes: &[NodeId]) -> bool {
-        let has_queue = |node: &&NodeId| {
-            **node != self.node && !self.is_avoided(**node) && self.world.network().queued_bytes(Peer::Node(**node)) > 0
-        };
-        nodes.iter().filter(has_queue).nth(1).is_some()
+        nodes.iter().filter(|node| self.has_queue(**node)).nth(1).is_some()
+    }
+
+    /// Whether requests or replies are waiting to be sent to a node that is up.
+    pub(crate) fn has_queue(&self, node: NodeId) -> bool {
+        node != self.node && !self.is_avoided(node) && self.world.network().queued_bytes(Peer::Node(node)) > 0
     }
 
     /// Whether queues, and not distance, would take the time that is left.

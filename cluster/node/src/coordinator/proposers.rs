@@ -20,7 +20,9 @@ use crate::world::NodeId;
 const SUSPICION_MIN: Duration = Duration::from_secs(1);
 const SUSPICION_MAX: Duration = Duration::from_secs(6);
 
-const STUCK_AFTER: Duration = Duration::from_secs(1);
+/// A proposer is stuck once it has completed nothing for four times the slowest recent forwarded request, within these bounds.
+const STUCK_AFTER_MIN: Duration = Duration::from_secs(1);
+const STUCK_AFTER_MAX: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Default)]
 pub(super) struct Proposers {
@@ -115,7 +117,8 @@ impl Coordinator {
     /// must be left alone, because a competitor would make it slower.
     pub(crate) fn is_stuck(&self, node: NodeId) -> bool {
         let since = self.proposers.awaited().get(&node).copied();
-        since.is_some_and(|since| self.world.clock().now().saturating_since(since) >= STUCK_AFTER)
+        let patience = (4 * self.proposers.latency.peak()).clamp(STUCK_AFTER_MIN, STUCK_AFTER_MAX);
+        since.is_some_and(|since| self.world.clock().now().saturating_since(since) >= patience)
     }
 
     /// The hybrid time of a ballot that begins now.

@@ -38,6 +38,11 @@ impl VoteLatency {
         Duration::from_micros(self.usual_micros.load(Ordering::Relaxed))
     }
 
+    /// The slowest of the recent samples.
+    pub(super) fn peak(&self) -> Duration {
+        Duration::from_micros(self.peak_micros.load(Ordering::Relaxed))
+    }
+
     pub(super) fn has_samples(&self) -> bool {
         self.peak_micros.load(Ordering::Relaxed) > 0
     }
@@ -59,8 +64,7 @@ impl VoteLatency {
 
     /// The first retransmission timeout of a request. It leaves time for another attempt.
     pub(super) fn retransmission_timeout(&self, request_timeout: Duration) -> Duration {
-        let peak = Duration::from_micros(self.peak_micros.load(Ordering::Relaxed));
-        (2 * peak).min(request_timeout / 2).max(TIMEOUT_MIN)
+        (2 * self.peak()).min(request_timeout / 2).max(TIMEOUT_MIN)
     }
 }
 

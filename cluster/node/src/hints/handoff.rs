@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   reply to the client ─▶ wait a second for the other replicas ─▶ no response, or refused: store a hint
-//!   every half second ─▶ is a target back up? ─▶ replay its hints page by page, sleeping as long as each page took
+//!   every half second ─▶ is a target back up? ─▶ replay its hints page by page, sleeping as long as each page took, or longer on full links
 //! ```
 //!
 //! A row stored on fewer than a majority is under-replicated: if its partition moves, the new replica may stream from nodes that lack it.
@@ -18,6 +18,7 @@ use stormglass_world::{Clock, World, probe};
 use super::{Hint, Hints, Of, Page};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
+use crate::flow::SLOW_MIN;
 use crate::interceptor::WorkerKind;
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
@@ -34,6 +35,9 @@ const REPLAY_INTERVAL: Duration = Duration::from_millis(500);
 /// The timeouts for a liveness probe and for storing a page.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 const PAGE_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// After a slow message, a replay makes way for clients for up to four times as long, but no longer than this.
+const YIELD_MAX: Duration = Duration::from_secs(4);
 
 /// The size limit of a replay message, and of a page of hints.
 const PAGE_BYTES: usize = 256 << 10;
@@ -205,8 +209,26 @@ impl HintReplay {
         rows: Vec<ReplicaRow>,
         beyond: Vec<u32>,
     ) -> Result<(), Later> {
+        let clock = self.context.world.clock();
+        let began = clock.now();
         let reply =
             coordinator.ask_one(node, &ReplicaRequest::Hints(ReplicaHints { rows, beyond }), PAGE_TIMEOUT).await;
-        reply.filter(|reply| reply.refused.is_none()).map(drop).ok_or(Later)
+        reply.filter(|reply| reply.refused.is_none()).ok_or(Later)?;
+        let took = clock.now().saturating_since(began);
+        if took >= SLOW_MIN {
+            self.make_way(coordinator, (4 * took).min(YIELD_MAX)).await;
+        }
+        Ok(())
+    }
+
+    /// Waits while requests or replies are queued for a link. On full links, each write that hints delay would leave another hint.
+    async fn make_way(&self, coordinator: &Coordinator, time_max: Duration) {
+        let clock = self.context.world.clock();
+        let until = clock.now() + time_max;
+        let has_queue = |node: &NodeId| coordinator.has_queue(*node);
+        while clock.now() < until && coordinator.placement().members().iter().any(has_queue) {
+            probe("hints: a replay waits for clients' frames");
+            clock.sleep_until(until.min(clock.now() + REPLAY_INTERVAL)).await;
+        }
     }
 }

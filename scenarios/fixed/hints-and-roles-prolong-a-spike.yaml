@@ -1,8 +1,8 @@
 name: "generated from seed 4101213"
 about: >-
-  Failed `recovery` with 91% of the twin's goodput, after a spike of large writes to four keys with a feed. No resource
-  was saturated. It has held since forwarded reads became a few bytes longer, but the cause is unknown.
-seed: 4101213
+  After a spike of large writes to four keys with a feed, goodput stayed at 67%. Hints kept the links full, and coordinators
+  took a congested proposer for stuck, so that two nodes proposed and published.
+seed: 13
 generated: true
 cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, feed: true }
