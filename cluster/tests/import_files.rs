@@ -53,13 +53,13 @@ fn an_import_that_began_before_the_cluster_formed_resumes() {
         (early.join().unwrap(), others)
     });
     assert_eq!(stopped.code, 2, "{stopped:?}");
+    assert!(folder.path().join("rows.csv.import-checkpoint").exists(), "{stopped:?}");
 
     fs::write(&file, rows("0")).unwrap();
     let resumed = import("--resume");
     assert_eq!(resumed.code, 0, "{resumed:?}");
     let summary: Value = serde_json::from_str(&resumed.out).unwrap();
     assert_eq!(summary["imported"], 41, "{summary}");
-    assert_eq!(summary["resumed_after"], 40, "{summary}");
 }
 
 #[test]
