@@ -42,7 +42,9 @@ pub(super) struct Hedge {
     awaited: Vec<NodeId>,
     /// Those that were not asked.
     rest: Vec<NodeId>,
-    /// When to ask them.
+    /// Those that were asked later and have not answered.
+    added: Vec<NodeId>,
+    /// When to ask the rest, or when they were asked.
     due: Instant,
 }
 
@@ -81,7 +83,7 @@ impl Coordinator {
     ) -> Hedge {
         let latencies = &self.read_latencies;
         let began = self.world.clock().now();
-        let mut hedge = Hedge { began, awaited: replicas.to_vec(), rest: Vec::new(), due: began };
+        let mut hedge = Hedge { began, awaited: replicas.to_vec(), rest: Vec::new(), added: Vec::new(), due: began };
         let is_survey = || latencies.reads.fetch_add(1, Ordering::Relaxed).is_multiple_of(SURVEY_INTERVAL);
         let is_moving = counted.quorum().is_changing();
         if required >= replicas.len()
@@ -114,6 +116,10 @@ impl Coordinator {
         if let Some(place) = hedge.awaited.iter().position(|node| *node == from) {
             hedge.awaited.swap_remove(place);
             self.read_latencies.note(from, self.world.clock().now().saturating_since(hedge.began));
+        } else if let Some(place) = hedge.added.iter().position(|node| *node == from) {
+            // Otherwise a replica without a sample would stay behind a slow one until a read asks all.
+            hedge.added.swap_remove(place);
+            self.read_latencies.note(from, self.world.clock().now().saturating_since(hedge.due));
         }
     }
 
@@ -125,6 +131,10 @@ impl Coordinator {
             // A node that never answers must lose its rank too.
             let at_least = 2 * now.saturating_since(hedge.began);
             hedge.awaited.iter().for_each(|node| self.read_latencies.note(*node, at_least));
+        }
+        if !hedge.rest.is_empty() {
+            hedge.added.clone_from(&hedge.rest);
+            hedge.due = now;
         }
         std::mem::take(&mut hedge.rest)
     }
