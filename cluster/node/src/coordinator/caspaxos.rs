@@ -39,6 +39,9 @@ use crate::world::NodeId;
 const PAUSE: Duration = Duration::from_millis(2);
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 
+/// After slow ballots the bound is this, doubled for each of them. One may have been slow only because a process was paused.
+const SLOW_PAUSE: Duration = Duration::from_millis(500);
+
 /// The minimum time that a read waits for replicas that may still agree.
 pub(super) const MOMENT: Duration = Duration::from_millis(1);
 
@@ -63,6 +66,8 @@ pub(crate) struct Agreement {
     took: Duration,
     /// The longest of its ballots that were preempted, with the accept phase.
     longest_lost: Duration,
+    /// How many of them took longer than `PAUSE_MAX`.
+    slow_losses: u32,
     /// How long a ballot waits before its first inquiry. It doubles with each ballot that ends in silence.
     pub(super) silence: Duration,
     /// The row that the current proposal builds on. The replicas probably have its values.
@@ -132,6 +137,7 @@ impl Agreement {
             beaten: 0,
             took: Duration::ZERO,
             longest_lost: Duration::ZERO,
+            slow_losses: 0,
             silence: Duration::ZERO,
             base: None,
         }
@@ -182,7 +188,8 @@ impl Agreement {
 
     fn pause(&self, stamp: Stamp) -> Duration {
         // The competitor's ballot takes as long, which is seconds for a large row on a slow link.
-        let for_slow_ballots = (4 * self.longest_lost.saturating_sub(PAUSE_MAX)).min(self.timeout() / 4);
+        let bound = SLOW_PAUSE.saturating_mul(1 << self.slow_losses.min(10)).min(self.timeout() / 4);
+        let for_slow_ballots = (4 * self.longest_lost.saturating_sub(PAUSE_MAX)).min(bound);
         let longest =
             PAUSE.max(self.took).saturating_mul(1 << self.beaten.min(10)).min(PAUSE_MAX).max(for_slow_ballots);
         // Per-proposer jitter, so that two proposers do not collide again.
@@ -340,7 +347,7 @@ impl Coordinator {
         loop {
             if let Some(ahead) = agreement.ahead.filter(|_| agreement.beaten > 0) {
                 let until = clock.now() + agreement.pause(Stamp { node: self.node, ..ahead });
-                clock.sleep_until(until.min(agreement.deadline)).await;
+                place.back_off(clock, until.min(agreement.deadline), PAUSE_MAX).await;
             }
             let began = clock.now();
             match self.propose(agreement, asking, report, (&place, &mut turn)).await {
@@ -349,7 +356,9 @@ impl Coordinator {
                     Metrics::add(&self.metrics.proposals_beaten, 1);
                     place.queue.set_contended(Some(clock.now() + self.vote_latency.contention_timeout()));
                     agreement.beaten += 1;
-                    agreement.longest_lost = agreement.longest_lost.max(clock.now().saturating_since(began));
+                    let took = clock.now().saturating_since(began);
+                    agreement.longest_lost = agreement.longest_lost.max(took);
+                    agreement.slow_losses += u32::from(took > PAUSE_MAX);
                 }
                 Round::Silence => agreement.silence = (2 * agreement.silence).min(4 * INTERVAL_MAX),
                 round => {

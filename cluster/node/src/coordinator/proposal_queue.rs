@@ -155,6 +155,18 @@ impl Place {
         }
     }
 
+    /// Sleeps with the turn. After each `step` it stops if the rest would take half of the time that another request has left.
+    pub(super) async fn back_off(&self, clock: &impl Clock, until: Instant, step: Duration) {
+        loop {
+            clock.sleep_until(until.min(clock.now() + step)).await;
+            let rest = until.saturating_since(clock.now());
+            let is_urgent = |other: &Arc<Pending>| !Arc::ptr_eq(other, &self.pending) && other.deadline < until + rest;
+            if rest.is_zero() || lock(&self.queue.waiting).iter().any(is_urgent) {
+                return;
+            }
+        }
+    }
+
     /// The request stays in later batches, but is no longer passed the turn.
     pub(super) fn decline_turn(&self) {
         self.pending.state().has_declined = true;
