@@ -9,6 +9,6 @@ campaign: storm fuzz swarm
 edits:
   - item: HintReplay::tell
     replace: |-
-      reply.filter(|reply| reply.refused.is_none()).map(drop).ok_or(Later)
+      reply.filter(|reply| reply.refused.is_none()).ok_or(Later)
     with: |-
-      reply.map(drop).ok_or(Later)
+      reply.ok_or(Later)
