@@ -104,7 +104,10 @@ const REASONS: &[Reason] = &[
         applies: |case| {
             let workload = &case.plan.workload;
             let in_progress = |micros: u64| case.load.in_progress(micros.saturating_sub(case.zero_micros));
-            let pages = || in_progress(case.request.arrival.at_micros).max(in_progress(case.request.ended_micros));
+            // The scans of such a moment stay in the queue for up to a timeout.
+            let step_micros = case.plan.cluster.coordinator_timeout_micros / 4;
+            let earlier = (0..=4).map(|steps| case.request.arrival.at_micros.saturating_sub(steps * step_micros));
+            let pages = || earlier.clone().chain([case.request.ended_micros]).map(in_progress).max().unwrap_or(0);
             let page_bytes = workload.key_count as u64 * workload.value_bytes_least as u64;
             let mut memories = case.plan.load.machines.iter().map(|machine| machine.resources.memory_bytes);
             workload.read_by == crate::scenario::ReadBy::Scan
