@@ -58,6 +58,10 @@ const FLUSH_HEADROOM: u64 = 8;
 /// Bytes per append to the reserve. Kept small because writers queue behind it on a slow disk.
 const WRITE_BYTES: u64 = 16 * 1024;
 
+/// An append to the reserve that takes this long is followed by a pause, which leaves most of a slow disk to the WAL and to flushes.
+const SLOW_WRITE: Duration = Duration::from_millis(20);
+const SLOW_WRITE_PAUSE: Duration = Duration::from_millis(100);
+
 /// Bytes written to the reserve between syncs.
 const SYNC_BYTES: u64 = 1024 * 1024;
 
@@ -191,6 +195,7 @@ async fn fill_reserve(core: &Core) -> Result<(), DiskError> {
         return Ok(());
     }
     let disk = core.world.disk();
+    let clock = core.world.clock();
     let path = core.directory.join(RESERVE);
     let file = match disk.open(&path, Access::Append).await {
         Err(error) if error.kind == DiskErrorKind::NotFound => disk.create(&path).await?,
@@ -202,7 +207,9 @@ async fn fill_reserve(core: &Core) -> Result<(), DiskError> {
         let added = noise.len() as u64;
         length += added;
         core.counters.reserve_bytes_written.fetch_add(added, Ordering::Relaxed);
+        let began = clock.now();
         let mut written = file.append(vec![noise]).await.map(drop);
+        let is_slow = clock.now().saturating_since(began) >= SLOW_WRITE;
         if written.is_ok() && (length.is_multiple_of(SYNC_BYTES) || length >= wanted) {
             // Some file systems allocate only at sync. Sync in pieces, because `close` waits for it.
             written = file.sync().await;
@@ -213,6 +220,9 @@ async fn fill_reserve(core: &Core) -> Result<(), DiskError> {
             drop(file);
             core.remove_reserve().await;
             return Err(error);
+        }
+        if is_slow && length < wanted {
+            clock.sleep_until(clock.now() + SLOW_WRITE_PAUSE).await;
         }
     }
     // The reserve may have been removed while it was being filled.
