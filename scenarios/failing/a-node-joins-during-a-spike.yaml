@@ -1,0 +1,36 @@
+name: "generated from seed 5400372"
+about: >-
+  Fails `overload` with most seeds: 64 to 100% of the peak goodput, and up to 3% unknown. A node joins while the disks are
+  saturated. Each step of its moves begins an epoch for all partitions, which restarts every running request, and makes
+  the next write of every key read a majority first.
+seed: 5400372
+generated: true
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 1.601257s }
+network: { latency: { median: 100us, p99: 1ms }, loss: 0%, duplicate: 0% }
+disk: { latency: { median: 80us, p99: 160us }, survival: random }
+workload:
+  clients: 12
+  duration: 11s
+  timeout: 2s
+  consistency: { read: quorum, write: quorum, delete: quorum }
+  target: registers
+  compressible: false
+  rate: 50/s
+  keys: { count: 128, distribution: uniform }
+  mix: { read: 20, write: 80, delete: 0 }
+  value_bytes: 3200..4800
+  coordinators: any
+machines: [{ disk: 480000B/s, iops: 1000, ordered: true }]
+load: { spikes: [{ during: 1s..4s, rate: 200/s }] }
+expect:
+  lost_writes: 0
+  ever_lost_writes: 0
+  stale_reads: 0
+  monotonic_reads: 0
+  linearizable: true
+  converged: true
+  recovery: 5s
+  overload: true
+  recovers_within: 4s
+at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }
