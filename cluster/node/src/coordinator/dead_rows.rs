@@ -182,11 +182,15 @@ impl Coordinator {
         let mut wider = listing.clone();
         while let Some(next) = page.next.clone().filter(|_| page.rows.is_empty()) {
             let timeout = deadline.saturating_since(self.world.clock().now());
-            if timeout.is_zero() {
+            // A document can move in an index, to a position that an earlier read has passed. So one read must cover the whole page.
+            let starts_over = listing.by.is_some();
+            if timeout.is_zero() || (starts_over && wider.limit == MAX_SCAN_ROWS) {
                 break;
             }
             probe("scan: a page of dead rows is skipped");
-            (wider.from, wider.until) = listing.order.beyond((wider.from, wider.until), next);
+            if !starts_over {
+                (wider.from, wider.until) = listing.order.beyond((wider.from, wider.until), next);
+            }
             wider.limit = (wider.limit * PAGE_GROWTH).min(MAX_SCAN_ROWS);
             let Ok(more) =
                 self.scan_in_epoch((&wider, registers), (listing.limit, &mut *dead), (level, timeout), &mut None).await
