@@ -146,13 +146,15 @@ impl Statistics {
             ..Profile::default()
         };
         profile.notes.push(format!(
-            "Measured for {:.0} s. Statistics show no skew, compressibility, compaction strategy or limits of the machines. The \
-             levels are the keyspace's defaults, which clients may override.",
+            "Measured for {:.0} s; the rate includes failed requests. Statistics show no skew, compressibility, compaction strategy \
+             or limits of the machines. The levels are the keyspace's defaults, which clients may override.",
             self.seconds
         ));
         if !self.sample.is_complete {
             profile.keys = profile.keys.max(self.rows() / replication);
-            profile.notes.push("The number of keys is an estimate over all keyspaces.".to_string());
+            profile
+                .notes
+                .push("The number of keys is a rough estimate over all keyspaces; set it if you know it.".to_string());
         }
         if !others.is_empty() {
             profile.notes.push(format!("These requests are left out: {others}."));
@@ -167,20 +169,17 @@ impl Statistics {
         if !is_plain {
             profile.notes.push("The writes of indexes and change feeds are left out.".to_string());
         }
-        self.with_sizes(profile.with_mix(mix), settings, is_plain && elsewhere == 0)
+        self.with_sizes(profile.with_mix(mix), settings)
     }
 
-    /// With `is_alone`, the engine wrote only this keyspace's values, which says more than a sample.
-    fn with_sizes(&self, mut profile: Profile, settings: &Value, is_alone: bool) -> Result<Profile, String> {
+    /// The sample goes first, because the engine also counts the small rows that a node writes for itself.
+    fn with_sizes(&self, mut profile: Profile, settings: &Value) -> Result<Profile, String> {
         let [_, writes, deletes] = profile.mix.map(|share| share as f64);
         let other_bytes = profile.key_bytes.unwrap_or(KEY_BYTES_DEFAULT) + ROW_OVERHEAD_BYTES;
         let value_bytes = |row_bytes: f64| (row_bytes - other_bytes as f64).max(0.0);
         let written = self.written_row_bytes(settings)?.filter(|_| writes > 0.0);
         // A delete stores a row without a value.
         let written = written.map(|bytes| value_bytes(bytes) * (writes + deletes) / writes);
-        if let Some(bytes) = written.filter(|_| is_alone) {
-            return profile.with_value_bytes(bytes);
-        }
         let sample = &self.sample;
         if sample.rows > 0 {
             profile.notes.push(format!("The size of values is the mean of the first {} rows.", sample.rows));
@@ -310,10 +309,11 @@ mod tests {
     }
 
     #[test]
-    fn beside_another_keyspace_the_sizes_come_from_a_sample() {
+    fn the_sizes_come_from_a_sample_alone_and_beside_another_keyspace() {
         let row = json!({ "key": "\\xff", "key_base64": "/w==", "value": "v".repeat(3_000) });
         let sample = Sample::take(|limit| Ok(vec![row.clone(); limit.min(20) as usize]));
         let mut shared = Statistics { sample, ..statistics() };
+        assert!(shared.to_yaml("orders").unwrap().contains("value_bytes: 3000\n"));
         shared.after.operations.push(json!({ "keyspace": "carts", "operation": "transact", "ok": 70 }));
         let text = shared.to_yaml("orders").unwrap();
         let file = WorkloadFile::parse("x.yaml", &text).unwrap();
