@@ -120,9 +120,10 @@ impl Reader {
     }
 }
 
-/// Links are sold in bits: `10Gbit/s` or `100 Mbps`. `None` for any other unit.
+/// Links are sold in bits: `10Gbit/s`, `10Gb/s` or `100 Mbps`. `None` for any other unit.
 fn bytes_of_bits(text: &str) -> Option<u64> {
-    let count = ["bit/s", "bit", "bps"].iter().find_map(|unit| text.strip_suffix(unit))?;
+    let symbol = || text.trim_end_matches("/s").strip_suffix('b').filter(|count| count.ends_with(['k', 'K', 'M', 'G']));
+    let count = ["bit/s", "bit", "bps"].iter().find_map(|unit| text.strip_suffix(unit)).or_else(symbol)?;
     cluster::config::parse_count(&count.replace(' ', "")).ok().map(|bits| bits.div_ceil(8))
 }
 

@@ -62,6 +62,7 @@ pub(super) fn read(name: &str, text: &str, sources: Sources<'_>) -> Result<Workl
     if text.trim().is_empty() {
         return Err(format!("{name}: the file is empty; it needs at least `workload: {{ keys: 10M }}`"));
     }
+    refuse_grouping_dots(name, text)?;
     file::parse(name, text, |tree| convert(name, tree, sources)).map_err(|error| {
         match text.lines().position(|line| line.split('#').next().is_some_and(|code| code.contains('\u{a0}'))) {
             Some(index) => format!(
@@ -175,6 +176,29 @@ fn convert(name: &str, file: &Node, sources: Sources<'_>) -> Result<WorkloadFile
         targets,
         notes,
     })
+}
+
+/// Whether this is a number without a unit, such as `250.000`, which means 250000 in many countries.
+fn has_grouping_dot(text: &str) -> bool {
+    let Some((whole, fraction)) = text.trim_end_matches("/s").split_once('.') else { return false };
+    let is_group = |digits: &str| digits.len() <= 3 && digits.bytes().all(|byte| byte.is_ascii_digit());
+    is_group(whole) && !whole.trim_start_matches('0').is_empty() && is_group(fraction) && fraction.len() == 3
+}
+
+/// It reads the text, because the YAML parser turns `250.000` into 250.
+fn refuse_grouping_dots(name: &str, text: &str) -> Result<(), String> {
+    for (line, code) in (1..).zip(text.lines().filter_map(|line| line.split('#').next())) {
+        for (key, value) in code.split(['{', ',', '}']).filter_map(|entry| entry.split_once(':')) {
+            let value = value.trim().trim_matches(['"', '\'']);
+            if ["keys", "count", "rate", "key_bytes", "value_bytes"].contains(&key.trim()) && has_grouping_dot(value) {
+                let digits = value.replace('.', "");
+                return Err(format!(
+                    "{name}:{line}: the dot in `{value}` may separate thousands; if so, write {digits}"
+                ));
+            }
+        }
+    }
+    Ok(())
 }
 
 impl Reader {

@@ -78,6 +78,9 @@ fn a_small_machine_has_a_small_engine() {
 fn a_wrong_file_is_refused_with_its_line_and_cause() {
     for (text, cause) in [
         ("workload: { keys: 1B }", "write 1G for billions"),
+        ("workload: { keys: 250.000 }", "w.yaml:1: the dot in `250.000` may separate thousands"),
+        ("workload: { keys: { count: 1.000 } }", "write 1000"),
+        ("workload:\n  keys: 5\n  rate: 20.000/s", "w.yaml:3: the dot"),
         ("workload: { rate: 5/s }", "'keys' is missing"),
         (
             "workload: { keys: 5 }\ntarget: { p99: 5ms }",
@@ -106,7 +109,7 @@ fn a_wrong_file_is_refused_with_its_line_and_cause() {
 
 #[test]
 fn a_link_may_be_given_in_bits() {
-    for link in ["2.5Gbit/s", "2500 Mbps", "312.5MB/s"] {
+    for link in ["2.5Gbit/s", "2.5Gb/s", "2500 Mbps", "312.5MB/s"] {
         let file = parse(&format!("workload: {{ keys: 5 }}\nmachines: {{ link: {link} }}")).unwrap();
         assert_eq!(file.lowest_limit(|machine| machine.link_bytes_per_second), Some(312_500_000), "{link}");
     }

@@ -34,6 +34,9 @@ const UNEVEN_TIMES: f64 = 3.0;
 const SPREADSHEET_DAYS: RangeInclusive<f64> = 36_526.0..=73_050.0;
 const SPREADSHEET_SPAN_DAYS_MAX: f64 = 366.0;
 
+/// If the mean time is within this share of the trace's first or last, a few stray times decide its rate.
+const STRAY_SHARE: f64 = 0.01;
+
 /// The sizes of values.
 #[derive(Default)]
 struct Sizes {
@@ -54,6 +57,7 @@ struct Tally {
     written: Sizes,
     read: Sizes,
     seconds: Option<RangeInclusive<f64>>,
+    seconds_sum: f64,
 }
 
 /// `head` is the beginning of the file, and `rest` what follows it.
@@ -101,6 +105,7 @@ impl Tally {
         self.kinds[kind.position()] += 1;
         if let Some((column, unit)) = header.time {
             let at = cells::seconds(text(column).trim(), unit, header.delimiter)?;
+            self.seconds_sum += at;
             let seen = self.seconds.take().unwrap_or(at..=at);
             self.seconds = Some(seen.start().min(at)..=seen.end().max(at));
         }
@@ -141,8 +146,10 @@ impl Tally {
         }
         let keys = self.keys.len() as u64;
         let pairs = (operations * (operations - 1.0) / 2.0).max(1.0);
+        let mean_seconds = self.seconds_sum / operations;
+        let rate = self.seconds.map(|seconds| rate(operations, &seconds, mean_seconds, header)).transpose()?;
         let mut profile = Profile {
-            rate: self.seconds.map(|seconds| rate(operations, &seconds, header)).transpose()?,
+            rate: rate.map(|rate| (rate.round() as u64).max(1)),
             keys,
             zipf_exponent: skew::exponent_for(keys, self.collisions as f64 / pairs),
             key_bytes: Some((self.key_bytes as f64 / operations).round() as u64),
@@ -153,6 +160,9 @@ impl Tally {
             reports::count(operations as u64),
             reports::count(keys)
         ));
+        if rate.is_some_and(|rate| rate < 0.5) {
+            profile.notes.push("The trace has far less than the lowest rate, one operation a second.".to_string());
+        }
         if self.scans > 0 {
             profile.notes.push("A scan counts as a read of one key, which understates its cost.".to_string());
         }
@@ -183,7 +193,7 @@ impl Sizes {
     }
 }
 
-fn rate(operations: f64, seconds: &RangeInclusive<f64>, header: &Header) -> Result<u64, String> {
+fn rate(operations: f64, seconds: &RangeInclusive<f64>, mean_seconds: f64, header: &Header) -> Result<f64, String> {
     let span = seconds.end() - seconds.start();
     if span <= 0.0 {
         return Err("all operations have the same time, so the trace has no rate; remove that column".to_string());
@@ -195,5 +205,12 @@ fn rate(operations: f64, seconds: &RangeInclusive<f64>, header: &Header) -> Resu
             seconds.start()
         ));
     }
-    Ok((((operations - 1.0) / span).round() as u64).max(1))
+    if (mean_seconds - seconds.start()).min(seconds.end() - mean_seconds) < STRAY_SHARE * span {
+        return Err(format!(
+            "the times range from {} to {} s, but nearly all lie at one end; remove the stray rows, or that column",
+            seconds.start(),
+            seconds.end()
+        ));
+    }
+    Ok((operations - 1.0) / span)
 }

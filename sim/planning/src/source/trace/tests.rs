@@ -22,6 +22,18 @@ fn a_trace_gives_its_rate_mix_keys_and_sizes() {
 }
 
 #[test]
+fn a_stray_time_is_refused_and_a_tiny_rate_is_named() {
+    let rows: String = (0..500).map(|second| format!("{},get,a\n", 1_700_000_000 + second)).collect();
+    assert_eq!(profile(&format!("time,op,key\n{rows}")).unwrap().rate, Some(1));
+    for stray in ["0", "1800000000"] {
+        let error = profile(&format!("time,op,key\n{rows}{stray},get,a\n")).unwrap_err();
+        assert!(error.contains("remove the stray rows"), "{error}");
+    }
+    let slow = profile("time,op,key\n0,get,a\n60,get,a\n").unwrap();
+    assert!(slow.notes.iter().any(|note| note.contains("less than the lowest rate")), "{slow:?}");
+}
+
+#[test]
 fn reads_give_the_size_if_no_write_does_and_uneven_sizes_are_named() {
     let reads = profile("op,key,size\nget,a,100\nget,b,miss\nget,c,0\nget,d,100\nget,e,100\nget,f,9700\n").unwrap();
     assert_eq!(reads.value_bytes, Some(2_500));
