@@ -152,7 +152,7 @@
 "hints: a batch cannot be stored": 902
 "hints: a hint is passed on to another replica": 834
 "hints: a node is told of writes without hints": 1507
-"hints: a replay waits for clients' frames": 100
+"hints: a replay waits for clients' frames": 31
 "hints: delivered hints are removed": 4700
 "hints: stored hints cannot be read": 6
 "hints: there is no room for a hint": 1202
