@@ -11,8 +11,11 @@ edits:
       next.leaderships = Arc::default();
     with: |-
       next.leaderships = self.leaderships.clone();
-  - item: Coordinator::stamped
+  - item: Leaderships::seat
     replace: |-
-      ..led.promised
+      *seat = empty();
     with: |-
-      epoch: self.placement.epoch(), ..led.promised
+      let earlier = lock(&std::mem::replace(seat, empty()).state).led.clone();
+      if let Some(led) = earlier {
+          seat.take(Ballot { epoch, ..led.promised }, led.since);
+      }

@@ -13,6 +13,7 @@
 mod elections;
 mod identity;
 mod keyspaces;
+mod moves;
 mod rollback;
 mod task;
 
@@ -45,6 +46,7 @@ use tokio::sync::{Notify, mpsc, oneshot};
 
 use super::founding::begin;
 use super::member::{Caller, Event, Participant};
+use super::move_pacing::MovePacing;
 use super::store::{Identity, OpenError, Store};
 
 /// Capacity of the member's inbox. When it is full, messages are dropped and requests rejected.
@@ -95,6 +97,7 @@ struct Shared {
     addresses_sent: AtomicU64,
     addresses_published: AtomicU64,
     awaits_move: AtomicBool,
+    move_pacing: Arc<MovePacing>,
     /// The current listen address and the one in the metadata, if the node has moved.
     moved: ArcSwapOption<(String, String)>,
     /// Whether this node's disk has lost log entries that it acknowledged.
@@ -191,6 +194,7 @@ impl Group {
                 rollback_bell: Notify::new(),
                 matches_leader: AtomicBool::new(false),
                 match_bell: Notify::new(),
+                move_pacing: participant.move_pacing.clone(),
                 lineage: participant.lineage().clone(),
                 starts: AtomicU64::new(starts),
                 is_restored,

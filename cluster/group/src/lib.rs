@@ -17,6 +17,7 @@ mod founding;
 mod group;
 mod listened;
 mod member;
+mod move_pacing;
 #[doc(hidden)]
 pub mod sampling;
 mod steps;

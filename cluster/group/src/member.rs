@@ -66,6 +66,7 @@ use self::rollback::Rollbacks;
 use self::survivors::Survivors;
 use self::transitions::Pending;
 use self::writer::Writer;
+use super::move_pacing::MovePacing;
 use super::store::{Found, Identity, Store};
 
 /// The Raft tick interval. An election starts after 10 to 20 ticks without a leader.
@@ -137,6 +138,7 @@ pub(super) struct Participant {
     requests: Requests,
     contacts: Contacts,
     leadership: Leadership,
+    pub(super) move_pacing: Arc<MovePacing>,
     addresses: Addresses,
     clearance: Clearance,
     affiliation: Affiliation,
@@ -187,6 +189,7 @@ impl Participant {
             } else {
                 Leadership::new(COMPARED_EVERY, DEAD_AFTER)
             },
+            move_pacing: Arc::default(),
             addresses: Addresses::new(found.listened),
             clearance: Clearance::default(),
             affiliation: Affiliation::new(local.now()),
@@ -366,6 +369,7 @@ impl Participant {
 
     fn serve(&mut self, request: Request, caller: Caller) {
         let local = &mut self.local;
+        let epoch = local.metadata.plan().map_or(0, |plan| plan.epoch);
         match request {
             Request::Status => caller.respond(Response::Done(Answer::Status(Box::new(self.status())))),
             Request::Bootstrap(founding) => self.pending.bootstrap = Some((founding, Some(caller.reply))),
@@ -381,6 +385,9 @@ impl Participant {
             }
             Request::Read { prefix, after, stale: false } => self.requests.begin_read(local, prefix, after, caller),
             Request::Transfer { to } => caller.respond(transfer_leadership(local, to)),
+            Request::Change(command) if self.move_pacing.defers(&command, epoch, local.now()) => {
+                caller.respond(Response::not_started(ErrorCode::Overloaded, "the move waits for an overload to end"));
+            }
             Request::Change(command) => match preconditions::check(&command, local, &self.contacts, &self.addresses) {
                 Ok(()) => self.requests.queue(local, command, caller),
                 Err(error) => caller.respond(Response::NotStarted(error)),

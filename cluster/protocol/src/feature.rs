@@ -139,7 +139,7 @@ features! {
     /// A node asks another about a request before it repeats it, and tells it which nodes are slow.
     Inquiries = 5, "asking about a request";
     /// An epoch that concerns one keyspace leaves the ballots and votes of all others in force.
-    ScopedEpochs = 5, "an epoch for one keyspace";
+    ScopedEpochs = 5, "an epoch for one keyspace or some partitions";
     /// A replica's inventory also has the ranges with only promises, so repair can skip those that no replica lists.
     EmptyRanges = 5, "skipping empty ranges in a repair";
     /// A proposer's reads of the keys that it has not written yet share a frame, like its writes.

@@ -44,7 +44,7 @@ enum Second {
     ClusterWide,
     /// The same, and a replica may lose its promises before it.
     Healing,
-    /// It concerns another keyspace. Replicas refuse requests of the first epoch, but ballots keep its number.
+    /// It concerns another keyspace or partition. Replicas refuse requests of the first epoch, but ballots keep its number.
     Scoped,
 }
 
@@ -56,12 +56,12 @@ struct Role {
     /// The time of its partition promise; `None` if it prepares the key alone.
     promise: Option<u64>,
     stamps: &'static [u64],
-    /// Whether it learns of the next epoch after its claim.
-    outlives_epoch: bool,
+    /// After its claim and how many proposals it learns of the next epoch, if it does.
+    outlives_epoch: Option<usize>,
 }
 
 const fn leader(node: u16, promise: u64, stamps: &'static [u64]) -> Role {
-    Role { node, epoch: 1, promise: Some(promise), stamps, outlives_epoch: false }
+    Role { node, epoch: 1, promise: Some(promise), stamps, outlives_epoch: None }
 }
 
 const fn per_key(node: u16, stamps: &'static [u64]) -> Role {
@@ -159,8 +159,9 @@ impl Model {
     fn ask(&self, mut state: State, proposer: usize, to: usize) -> Option<State> {
         let (role, progress) = (&self.roles[proposer], &mut state.proposers[proposer]);
         let time = *role.stamps.get(progress.proposed.len())?;
-        let is_carried_over = progress.leadership.is_some() && !self.has(Rule::PromiseEndsWithItsEpoch);
-        let epoch = role.epoch + u64::from(role.outlives_epoch && is_carried_over);
+        let keeps_promise = self.second == Second::Scoped || !self.has(Rule::PromiseEndsWithItsEpoch);
+        let has_learned = role.outlives_epoch.is_some_and(|proposals| progress.proposed.len() >= proposals);
+        let epoch = role.epoch + u64::from(progress.leadership.is_some() && keeps_promise && has_learned);
         let ballot = role.ballot(self.ballot_epoch(epoch), time);
         let base = progress.leadership.as_ref().map(|leadership| leadership.base(KEY));
         let own_row = state.replicas[usize::from(role.node) - 1].row;
@@ -293,7 +294,9 @@ const TAKEOVER: &[Role] = &[leader(1, 10, &[50, 60]), leader(2, 20, &[21, 22])];
 const BESIDE_PER_KEY: &[Role] = &[leader(1, 10, &[11, 50]), per_key(2, &[5]), per_key(3, &[20])];
 const RESTART: &[Role] = &[leader(1, 10, &[11]), leader(1, 10, &[12])];
 const NEW_EPOCH: &[Role] =
-    &[Role { outlives_epoch: true, ..leader(1, 30, &[31, 32]) }, Role { epoch: 2, ..leader(2, 20, &[21]) }];
+    &[Role { outlives_epoch: Some(0), ..leader(1, 30, &[31, 32]) }, Role { epoch: 2, ..leader(2, 20, &[21]) }];
+const EPOCH_BETWEEN_WRITES: &[Role] =
+    &[Role { outlives_epoch: Some(1), ..leader(1, 10, &[11, 50]) }, Role { epoch: 2, ..leader(2, 20, &[21]) }];
 const THREE_WAYS: &[Role] = &[leader(1, 10, &[50]), leader(2, 20, &[21]), per_key(3, &[15])];
 const THREE_LEADERS: &[Role] = &[leader(1, 10, &[50]), leader(2, 20, &[40]), leader(3, 30, &[31])];
 const THREE_EPOCHS: &[Role] =
@@ -312,9 +315,9 @@ fn no_chosen_write_is_lost_in_any_order_of_events() {
 }
 
 #[test]
-fn an_epoch_for_another_keyspace_loses_no_write_but_is_no_fence() {
+fn an_epoch_for_another_keyspace_or_partition_loses_no_write_but_is_no_fence() {
     for second in [Second::Scoped, Second::Healing] {
-        for roles in [NEW_EPOCH, PER_KEY_IN_TWO_EPOCHS] {
+        for roles in [NEW_EPOCH, EPOCH_BETWEEN_WRITES, PER_KEY_IN_TWO_EPOCHS] {
             let (states, successions) =
                 Model { roles, second, left_out: None }.explore().unwrap_or_else(|state| panic!("{state:#?}"));
             assert!(successions > 0, "none of {states} states of {roles:?} has two chosen rows");

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! A ballot is an epoch, a promise and the stamp of the proposed row. Promises and votes count only within their epoch: a proposer in a newer epoch
-//! has heard from a majority that rejects older ones. Only the epochs that concern the keyspace count (`Placement::ballot_epoch`).
+//! has heard from a majority that rejects older ones. Only the epochs that concern the key's keyspace and partition count (`Placement::ballot_epoch`).
 //!
 //! A promise is for one key, and then equals the stamp, or for a whole partition. A node with a majority's promise for a partition has
 //! prepared every key in it, and needs only the accept phase (`leadership.rs`). An acceptor honours the higher of its two promises.

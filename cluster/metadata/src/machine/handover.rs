@@ -57,15 +57,6 @@ impl Metadata {
         handover != before
     }
 
-    /// Limits the next epoch to the ballots of one keyspace, or of none. The caller must begin it, and change no replica set.
-    pub(super) fn scope_next_epoch(&mut self, keyspace: Option<u32>) {
-        let Some(epoch) = self.plan().map(|plan| plan.epoch).filter(|_| self.supports(Feature::ScopedEpochs)) else {
-            return;
-        };
-        let catalog = self.keyspaces().clone();
-        self.update_handover(|handover| handover.scope_next_epoch(epoch, keyspace, |id| catalog.is_removed(id)));
-    }
-
     /// Begins an epoch with the same plan.
     pub(super) fn next_epoch(&mut self) {
         if let Some(plan) = self.table.get::<Plan>("placement") {

@@ -126,6 +126,28 @@ fn the_version_rises_only_when_every_member_supports_it() {
 }
 
 #[test]
+fn a_step_fences_only_the_partitions_whose_replicas_change_in_some_keyspace() {
+    let mut log = Log::new(5, 1, SPEAK_VERSION);
+    assert!(log.create(3));
+    log.apply(Command::DrainNode { node: NodeId(1) });
+    let before = log.placement();
+    log.apply(log.metadata.next_step().unwrap());
+    let during = log.placement();
+    let users = during.of_keyspace(log.users().id, 3).unwrap();
+    let moves = |partition: &PartitionId| {
+        [&during, &users].iter().any(|keyspace| keyspace.concerned(*partition).len() > keyspace.replication())
+    };
+    let (moved, others): (Vec<_>, Vec<_>) = during.all().partition(moves);
+    assert!(moved.len() > 1 && !others.is_empty());
+    log.apply(Command::GiveUpMoving);
+    for placement in [during.clone(), log.placement()] {
+        assert!(moved.iter().all(|partition| placement.ballot_epoch(*partition) == placement.epoch()));
+        assert!(others.iter().all(|partition| placement.ballot_epoch(*partition) == before.ballot_epoch(*partition)));
+        assert_eq!(placement.cluster_wide_epoch(), before.cluster_wide_epoch());
+    }
+}
+
+#[test]
 fn a_node_drained_while_down_stays_pending_across_moves_until_it_is_read() {
     let mut log = Log::new(5, 3, SPEAK_VERSION);
     let source = NodeId(1);

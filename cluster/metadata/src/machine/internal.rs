@@ -390,7 +390,7 @@ mod tests {
         let users = metadata.keyspaces().get("users").unwrap().id;
         let records = metadata.keyspaces().get(TRANSACTIONS).unwrap().id;
         let epochs = |metadata: &Metadata| {
-            [users, records].map(|id| metadata.placement().unwrap().of_keyspace(id, 1).unwrap().ballot_epoch())
+            [users, records].map(|id| metadata.placement().unwrap().of_keyspace(id, 1).unwrap().ballot_epoch_of(b"key"))
         };
         assert_eq!(epochs(&metadata), [4, 1]);
         assert!(apply(&mut metadata, Command::AcceptLoss { node: NodeId(2) }));

@@ -12,6 +12,7 @@
 //!   principals   users, their grants and token digests      command      commands, requests and responses
 //!   succession   the cluster id, and recovery               shrink       removal of dead or needed nodes
 //!   internal     the keyspaces of transactions, change feeds and unique indexes
+//!   scopes       which keyspaces and partitions an epoch fences
 //!   tables       the definitions of DynamoDB tables         partitioners which partition has a key
 //! ```
 //!
@@ -37,6 +38,7 @@ mod rebalance;
 mod record_factor;
 mod records;
 mod replication;
+mod scopes;
 mod shrink;
 mod state;
 mod stored_text;

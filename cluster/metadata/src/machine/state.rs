@@ -339,16 +339,20 @@ impl Metadata {
             Command::ReportLoss { id } => self.report_loss(*id),
             Command::Weigh { node, percent } => self.weigh(*node, *percent),
             Command::Balance(balance) => self.set_balance(*balance),
-            Command::MovePartitions { after_epoch, to } => self.move_partitions(*after_epoch, to),
-            Command::PartitionsFilled { node, disk, epoch, unread } => {
-                self.partitions_filled(*node, *disk, *epoch, unread.clone())
+            Command::MovePartitions { after_epoch, to } => {
+                self.change_replica_sets(|this| this.move_partitions(*after_epoch, to))
             }
-            Command::CaughtUp { node, epoch, read } => self.caught_up(*node, *epoch, read),
+            Command::PartitionsFilled { node, disk, epoch, unread } => {
+                self.change_replica_sets(|this| this.partitions_filled(*node, *disk, *epoch, unread.clone()))
+            }
+            Command::CaughtUp { node, epoch, read } => {
+                self.change_replica_sets(|this| this.caught_up(*node, *epoch, read))
+            }
             Command::SetReplication { keyspace, replication } => self.set_replication(keyspace, *replication),
             Command::Resize { after_epoch } => self.begin_resize(*after_epoch),
             Command::Shrink { after_epoch, to } => self.begin_shrink(*after_epoch, to),
             Command::Reinstate { node } => self.end_accepted_loss(*node),
-            Command::GiveUpMoving => self.give_up_moving(),
+            Command::GiveUpMoving => self.change_replica_sets(Self::give_up_moving),
             Command::Rules { version } => self.upgrade(*version),
             Command::Place { after_epoch, nodes, replication } => self.place(*after_epoch, nodes, *replication),
             Command::CreateKeyspace { name, keyspace } => self.create_keyspace(index, name, keyspace),

@@ -388,7 +388,7 @@ impl Coordinator {
 
     /// Reads without proposing anything; `None` when the replicas do not agree.
     async fn look(&self, agreement: &mut Agreement, asking: &Asking, report: &mut ConsistencyReport) -> Option<Round> {
-        let epoch = self.placement.ballot_epoch();
+        let epoch = self.placement.ballot_epoch_of(&agreement.key);
         let clock = self.world.clock();
         let counted = (asking.configuration(), asking.required);
         let look = ReplicaRequest::Vote(ReplicaVote { key: agreement.key.clone(), ..Default::default() });
@@ -537,7 +537,7 @@ impl Coordinator {
         report: &mut ConsistencyReport,
         turn: &mut Turn,
     ) -> Result<Prepared, Round> {
-        let epoch = self.placement.ballot_epoch();
+        let epoch = self.placement.ballot_epoch_of(&agreement.key);
         let last = turn.take(epoch, self.world.clock().now()).filter(|_| agreement.beaten == 0);
         let last_row = last.as_ref().map(|(row, _)| row);
         if let Some(prepared) = self.prepare_as_leader(agreement, asking, report, last_row).await? {

@@ -27,9 +27,10 @@ const BYPASSES_MAX: u32 = 4;
 #[derive(Debug, Default)]
 pub(super) struct Leaderships(Mutex<BTreeMap<(u32, PartitionId), Arc<Seat>>>);
 
-/// This node's standing in one partition.
+/// This node's standing in one partition, in one ballot epoch.
 #[derive(Debug, Default)]
 pub(super) struct Seat {
+    pub(super) epoch: u64,
     /// Held during a claim, which concurrent requests wait for.
     pub(super) claiming: tokio::sync::Mutex<()>,
     state: Mutex<SeatState>,
@@ -55,8 +56,15 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Leaderships {
-    pub(super) fn seat(&self, keyspace: u32, partition: PartitionId) -> Arc<Seat> {
-        lock(&self.0).entry((keyspace, partition)).or_default().clone()
+    /// A request of an outdated ballot epoch gets an empty seat that nobody shares.
+    pub(super) fn seat(&self, keyspace: u32, partition: PartitionId, epoch: u64) -> Arc<Seat> {
+        let empty = || Arc::new(Seat { epoch, ..Seat::default() });
+        let mut seats = lock(&self.0);
+        let seat = seats.entry((keyspace, partition)).or_insert_with(empty);
+        if seat.epoch < epoch {
+            *seat = empty();
+        }
+        if seat.epoch == epoch { seat.clone() } else { empty() }
     }
 }
 

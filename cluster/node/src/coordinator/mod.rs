@@ -155,7 +155,7 @@ pub(crate) struct Coordinator {
     queues: Arc<proposal_queue::Queues>,
     last_replies: Arc<last_replies::LastReplies>,
     vote_latency: Arc<vote_latency::VoteLatency>,
-    /// Of this epoch only.
+    /// Since the last cluster-wide epoch.
     leaderships: Arc<leaderships::Leaderships>,
     proposers: Arc<proposers::Proposers>,
     request_numbers: Arc<RequestNumbers>,
@@ -213,7 +213,9 @@ impl Coordinator {
         }
         next.replica = self.replica.placed_by(placement.clone());
         next.replica.epochs().hear(placement.epoch());
-        next.leaderships = Arc::default();
+        if placement.cluster_wide_epoch() != self.placement.cluster_wide_epoch() {
+            next.leaderships = Arc::default();
+        }
         next.outbox = Outbox::new(self.node, next.replica.clone(), self.exchanges.clone());
         next.placement = placement;
         next

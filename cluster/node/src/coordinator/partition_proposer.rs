@@ -50,7 +50,8 @@ impl Coordinator {
             return Ok(None);
         }
         let clock = self.world.clock();
-        let seat = self.leaderships.seat(self.placement.keyspace(), self.placement.partition_of(&agreement.key));
+        let partition = self.placement.partition_of(&agreement.key);
+        let seat = self.leaderships.seat(self.placement.keyspace(), partition, self.placement.ballot_epoch(partition));
         let current = || seat.current(clock.now(), self.replica.watermarks().promise_lifetime());
         let mut led = current();
         if led.is_none() && agreement.may_lead && seat.may_claim(clock.now()) {
@@ -95,7 +96,7 @@ impl Coordinator {
                 && self.world.buggify().fires_one_in(8, "a partition is claimed with its last promise")
         };
         let stamp = self.ballot(ahead, agreement.deadline).await;
-        let promised = Ballot::new(self.placement.ballot_epoch(), last.filter(repeats).unwrap_or(stamp));
+        let promised = Ballot::new(seat.epoch, last.filter(repeats).unwrap_or(stamp));
         let claimed = self.read_under(promised, Reading::First, agreement, asking, report).await;
         let now = self.world.clock().now();
         let Ok(Some(prepared)) = claimed else {

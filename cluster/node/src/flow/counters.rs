@@ -13,10 +13,11 @@ macro_rules! counters {
 
         impl Counters {
             /// Every counter with its name and description.
-            pub(crate) fn described(&self, frames_dropped: u64) -> Vec<(&'static str, &'static str, u64)> {
+            pub(crate) fn described(&self, frames_dropped: u64, moves_deferred: u64) -> Vec<(&'static str, &'static str, u64)> {
                 vec![
                     $((stringify!($name), $description, self.$name.load(Relaxed)),)*
                     ("frames_dropped", "Frames that expired in a send queue, or did not fit.", frames_dropped),
+                    ("moves_deferred", "Epochs of a rebalance that this metadata leader deferred during an overload.", moves_deferred),
                 ]
             }
         }
@@ -40,6 +41,7 @@ counters! {
     transactions_aborted: "Attempts of transactions that a competing request has aborted.",
     transactions_recovered: "Transactions that this node has finished because their coordinator was dead or slow.",
     background_failures: "Failed steps of background jobs, which are retried; the log names them.",
+    hint_replays_paused: "Pauses of a replay of hints, because client requests were queued for a link.",
     intents_met: "Times that a request found its key held by a transaction.",
 }
 
@@ -51,6 +53,7 @@ struct Logged {
     shed: AtomicU64,
     dropped: AtomicU64,
     recovered: AtomicU64,
+    paused: AtomicU64,
 }
 
 impl Counters {
@@ -74,6 +77,9 @@ impl Counters {
         let recovered = since(&self.logged.recovered, self.transactions_recovered.load(Relaxed));
         if recovered > 0 {
             tracing::info!("finished {recovered} transactions of coordinators that were dead or slow");
+        }
+        if since(&self.logged.paused, self.hint_replays_paused.load(Relaxed)) > 0 {
+            tracing::info!("the replay of hints is slowed down, because client requests are queued for a link");
         }
         let dropped = since(&self.logged.dropped, frames_dropped);
         if dropped > 0 {

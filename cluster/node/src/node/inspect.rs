@@ -32,7 +32,9 @@ impl<W: ClusterWorld> Node<W> {
 
     /// The counters of flow control, each with its name and description.
     pub fn flow_counters(&self) -> Vec<(&'static str, &'static str, u64)> {
-        self.context().flow.counters.described(self.context().world.network().frames_dropped())
+        let context = self.context();
+        let moves_deferred = context.group.as_ref().map_or(0, |group| group.moves_deferred());
+        context.flow.counters.described(context.world.network().frames_dropped(), moves_deferred)
     }
 
     /// The nodes that have lost their roles because they are much slower than the others. This node may be one.

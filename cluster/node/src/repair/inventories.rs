@@ -29,13 +29,13 @@ pub(super) struct Inventories<'c> {
 
 impl<'c> Inventories<'c> {
     pub(super) fn new(context: &'c NodeContext) -> Self {
-        Self { context, epoch: context.coordinator().placement().cluster_wide_epoch(), of_nodes: BTreeMap::new() }
+        Self { context, epoch: context.coordinator().placement().replica_set_epoch(), of_nodes: BTreeMap::new() }
     }
 
     /// Whether no replica had anything in a range, at some time since [`Self::new`].
     pub(super) async fn is_empty(&mut self, coordinator: &Coordinator, partition: PartitionId) -> bool {
         let placement = coordinator.placement();
-        if !placement.supports(Feature::EmptyRanges) || placement.cluster_wide_epoch() != self.epoch {
+        if !placement.supports(Feature::EmptyRanges) || placement.replica_set_epoch() != self.epoch {
             return false;
         }
         let replicas = placement.replicas(partition).iter().copied();

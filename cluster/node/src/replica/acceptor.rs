@@ -36,6 +36,8 @@ struct Found {
 
 /// The engine keys of a key's row and promise, and of its partition's promise.
 struct Keys {
+    /// The ballot epoch of the partition.
+    epoch: u64,
     row: InlineKey,
     promise: InlineKey,
     partition: InlineKey,
@@ -52,6 +54,10 @@ pub(crate) struct OwnState {
 impl Found {
     fn acceptor(&self) -> Acceptor {
         self.of_key.under(self.of_partition)
+    }
+
+    fn into_vote(self, epoch: u64) -> Vote {
+        Vote { is_vote: self.acceptor().votes(epoch), row: self.row }
     }
 
     /// Makes a batch depend on all that was read.
@@ -76,7 +82,7 @@ impl Replica {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         let found = self.find(&keys).await?;
         self.sync_relaxed_writes().await?;
-        Ok(self.vote(found))
+        Ok(found.into_vote(keys.epoch))
     }
 
     /// Reads a key for this node's own proposer. It is no vote, and need not be durable.
@@ -94,14 +100,14 @@ impl Replica {
     ) -> Result<Result<Vote, Refused>, Refusal> {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         self.judge_proposal(key, stamp)?;
-        let ballot = Ballot::new(self.placement.ballot_epoch(), stamp);
+        let ballot = Ballot::new(keys.epoch, stamp);
         loop {
             let found = self.find(&keys).await?;
             match found.of_key.claim(found.of_partition, ballot, is_first) {
                 Ok(true) => {}
                 Ok(false) => {
                     self.sync_relaxed_writes().await?;
-                    return Ok(Ok(self.vote(found)));
+                    return Ok(Ok(found.into_vote(keys.epoch)));
                 }
                 Err(refused) => {
                     probe("paxos: an acceptor refuses a partition promise");
@@ -123,7 +129,7 @@ impl Replica {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         self.judge_proposal(key, stamp)?;
         let taken = self.load.take_prepare(&keys.promise, stamp, self.world.clock().now())?;
-        let ballot = Ballot::new(self.placement.ballot_epoch(), stamp);
+        let ballot = Ballot::new(keys.epoch, stamp);
         loop {
             let found = self.find(&keys).await?;
             let promise = match found.acceptor().prepare(ballot) {
@@ -137,7 +143,7 @@ impl Replica {
             if self.write_vote(batch).await? {
                 probe("paxos: an acceptor promises a ballot");
                 taken.done(self.world.clock().now());
-                return Ok(Ok(self.vote(found)));
+                return Ok(Ok(found.into_vote(keys.epoch)));
             }
         }
     }
@@ -151,14 +157,13 @@ impl Replica {
     ) -> Result<Result<Stamp, Refused>, Refusal> {
         let new = ReadRow::decode(row).map_err(|error| Refusal::definite(error.to_string()))?;
         let ballot = Ballot::of(&new);
-        if ballot.epoch != self.placement.ballot_epoch() {
+        let keys = self.keys_of_vote(key, Request::Write)?;
+        if ballot.epoch != keys.epoch {
             return Err(Refusal::definite(format!(
                 "the proposal is for epoch {}, but the replica is in epoch {}",
-                ballot.epoch,
-                self.placement.ballot_epoch()
+                ballot.epoch, keys.epoch
             )));
         }
-        let keys = self.keys_of_vote(key, Request::Write)?;
         self.judge_proposal(key, ballot.promise)?;
         let next = next.filter(|next| *next > ballot.stamp).map(|stamp| Ballot::new(ballot.epoch, stamp));
         let _pass = self.pass_hold().await;
@@ -242,6 +247,7 @@ impl Replica {
         let row = self.own_key(key, request)?;
         let (keyspace, partition) = (self.placement.keyspace(), self.placement.partition_of(key));
         Ok(Keys {
+            epoch: self.placement.ballot_epoch(partition),
             row,
             promise: promise_key(keyspace, partition, key),
             partition: partition_promise_key(keyspace, partition),
@@ -290,17 +296,15 @@ impl Replica {
         if row.agreed.is_none() {
             return Ok(true);
         }
-        if row.epoch() != self.placement.ballot_epoch() {
+        let partition = self.placement.partition_of(key);
+        let epoch = self.placement.ballot_epoch(partition);
+        if row.epoch() != epoch {
             return Ok(false);
         }
-        let promise_key = promise_key(self.placement.keyspace(), self.placement.partition_of(key), key);
+        let promise_key = promise_key(self.placement.keyspace(), partition, key);
         // The partition's promise changes no vote until it has been written down for the key.
         let (promised, _) = promise_of(self.db.get_at(&promise_key, snapshot).await)?;
-        Ok(Acceptor { promised, held: Some(Ballot::of(row)) }.votes(self.placement.ballot_epoch()))
-    }
-
-    fn vote(&self, found: Found) -> Vote {
-        Vote { is_vote: found.acceptor().votes(self.placement.ballot_epoch()), row: found.row }
+        Ok(Acceptor { promised, held: Some(Ballot::of(row)) }.votes(epoch))
     }
 
     /// Writes and syncs the batch. Returns `false` if the row or promise changed concurrently.

@@ -116,7 +116,9 @@ impl Replica {
         rows: &BTreeMap<Bytes, Ballot>,
         (closed, old): (u64, u64),
     ) -> Result<u64, Refusal> {
-        let (epoch, mut from, mut left) = (self.placement.ballot_epoch(), Bytes::copy_from_slice(from), 0);
+        let epoch = self.placement.ballot_epoch(partition);
+        let mut from = Bytes::copy_from_slice(from);
+        let mut left = 0;
         loop {
             let keys = keys_of(self.placement.keyspace() | BESIDE, partition, &from, until);
             let limits = ScanLimits { entries: PAGE_PROMISES.get(), bytes: PAGE_BYTES };

@@ -238,6 +238,9 @@ impl Service {
         probe("admission: a request is refused");
         Metrics::add(&self.context.flow.counters.requests_shed, 1);
         Metrics::add(&self.context.metrics.client_overloaded, 1);
+        if let Some(group) = &self.context.group {
+            group.note_overload();
+        }
         let reason = "the cluster is overloaded; try again later";
         Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Saturation)
     }

@@ -116,10 +116,10 @@ impl Agenda {
         let next_micros = now_micros.saturating_add(SWEEP_SECONDS.get() * 1_000_000);
         // The clock may also have gone back.
         if !(now_micros + 1..=next_micros).contains(&self.sweep_micros)
-            || self.swept_epoch != placement.cluster_wide_epoch()
+            || self.swept_epoch != placement.replica_set_epoch()
         {
             self.sweep_micros = next_micros;
-            self.swept_epoch = placement.cluster_wide_epoch();
+            self.swept_epoch = placement.replica_set_epoch();
             added.clone_from(&self.keyspaces);
         }
         let ranges = added.into_iter().flat_map(|id| placement.all().map(move |partition| (id, partition)));

@@ -182,6 +182,7 @@ impl Round<'_> {
         let bytes_before = self.status.progress().map_or(0, |progress| progress.bytes);
         let mut number = 0;
         let mut has_reported_fill = false;
+        let mut has_noted_speed = false;
         loop {
             let (filled, caught_up, sets) = {
                 let plan = self.plan();
@@ -194,7 +195,7 @@ impl Round<'_> {
                 self.context.sleep(EVALUATION_PAUSE * sets).await;
                 continue;
             };
-            if is_fill {
+            if is_fill && !std::mem::replace(&mut has_noted_speed, true) {
                 let took = self.context.world.clock().now().saturating_since(began);
                 self.status.note_speed(bytes_before, took, self.coordinator.placement().replication());
             }

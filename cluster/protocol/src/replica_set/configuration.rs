@@ -131,6 +131,12 @@ impl Configuration {
         Some(Self::new(self.epoch + 1, next.into(), None))
     }
 
+    /// Whether both differ at most in their epoch.
+    #[doc(hidden)]
+    pub fn has_same_members(&self, other: &Self) -> bool {
+        (&self.serving, &self.next, &self.backlogs) == (&other.serving, &other.next, &other.backlogs)
+    }
+
     /// Restricts the set to these nodes; `None` if none of them serves reads.
     pub fn among(&self, nodes: impl Fn(NodeId) -> bool) -> Option<Self> {
         let part = |disks: &[Disk]| disks.iter().copied().filter(|disk| nodes(disk.node)).collect::<Disks>();

@@ -44,15 +44,21 @@ struct Pending {
     partitions: BTreeSet<PartitionId>,
 }
 
-/// Consecutive epochs that have changed no replica set, and have each concerned at most one keyspace.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// Consecutive epochs that have each concerned at most one keyspace, or only the partitions whose replica sets they changed.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct ScopedEpochs {
-    /// The epoch before them, which concerned all keyspaces.
+    /// The epoch before them, which concerned all keyspaces and partitions.
     after: u64,
     /// The last of them. In any other epoch the record is void, so a command that begins an ordinary epoch need not clear it.
     until: u64,
     /// By keyspace id, the last of them that concerned it.
     keyspaces: BTreeMap<u32, u64>,
+    /// The last of them that changed a replica set of each partition.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    partitions: BTreeMap<PartitionId, u64>,
+    /// The highest epoch in `partitions`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    last_move: Option<u64>,
 }
 
 /// The hand-over record of a placement.
@@ -89,20 +95,46 @@ impl Handover {
 
     /// Records that the epoch after `epoch` concerns at most `keyspace`, and forgets the keyspaces that were removed.
     pub fn scope_next_epoch(&mut self, epoch: u64, keyspace: Option<u32>, is_removed: impl Fn(u32) -> bool) {
-        let earlier = self.scoped.take().filter(|scoped| scoped.until == epoch);
-        let mut scoped = earlier.unwrap_or(ScopedEpochs { after: epoch, until: epoch, keyspaces: BTreeMap::new() });
-        scoped.until += 1;
+        let scoped = self.extend_scoped(epoch, epoch + 1);
         scoped.keyspaces.retain(|id, _| !is_removed(*id));
         if let Some(keyspace) = keyspace {
-            scoped.keyspaces.insert(keyspace, scoped.until);
+            scoped.keyspaces.insert(keyspace, epoch + 1);
         }
-        self.scoped = Some(scoped);
     }
 
-    /// The last epoch up to `epoch` that concerned a keyspace, or with `None` all keyspaces.
-    pub(crate) fn last_fence(&self, epoch: u64, keyspace: Option<u32>) -> u64 {
-        let Some(scoped) = self.scoped.as_ref().filter(|scoped| scoped.until == epoch) else { return epoch };
-        keyspace.and_then(|keyspace| scoped.keyspaces.get(&keyspace).copied()).unwrap_or(scoped.after)
+    /// Records that the epochs after `epoch`, up to `until`, have changed only the replica sets of these partitions.
+    pub fn scope_epochs_to(&mut self, epoch: u64, until: u64, partitions: &[PartitionId]) {
+        let scoped = self.extend_scoped(epoch, until);
+        for partition in partitions {
+            scoped.partitions.insert(*partition, until);
+            scoped.last_move = Some(until);
+        }
+    }
+
+    fn extend_scoped(&mut self, epoch: u64, until: u64) -> &mut ScopedEpochs {
+        let earlier = self.scoped.take().filter(|scoped| scoped.until == epoch);
+        let scoped = earlier.unwrap_or(ScopedEpochs { after: epoch, ..ScopedEpochs::default() });
+        self.scoped.insert(ScopedEpochs { until, ..scoped })
+    }
+
+    fn scoped_until(&self, epoch: u64) -> Option<&ScopedEpochs> {
+        self.scoped.as_ref().filter(|scoped| scoped.until == epoch)
+    }
+
+    /// The last epoch up to `epoch` that concerned a partition of a keyspace.
+    pub(crate) fn last_fence(&self, epoch: u64, keyspace: u32, partition: PartitionId) -> u64 {
+        let Some(scoped) = self.scoped_until(epoch) else { return epoch };
+        scoped.keyspaces.get(&keyspace).max(scoped.partitions.get(&partition)).copied().unwrap_or(scoped.after)
+    }
+
+    /// The last epoch up to `epoch` that concerned all keyspaces and partitions.
+    pub(crate) fn last_full_fence(&self, epoch: u64) -> u64 {
+        self.scoped_until(epoch).map_or(epoch, |scoped| scoped.after)
+    }
+
+    /// The last epoch up to `epoch` that may have changed a replica set.
+    pub(crate) fn last_set_change(&self, epoch: u64) -> u64 {
+        self.scoped_until(epoch).map_or(epoch, |scoped| scoped.last_move.unwrap_or(scoped.after))
     }
 
     pub fn is_resizing(&self) -> bool {
@@ -153,7 +185,7 @@ mod tests {
 
     #[test]
     fn a_scoped_epoch_fences_one_keyspace_and_an_ordinary_one_all() {
-        let fences = |handover: &Handover, epoch| [None, Some(2), Some(3)].map(|id| handover.last_fence(epoch, id));
+        let fences = |handover: &Handover, epoch| [1, 2, 3].map(|id| handover.last_fence(epoch, id, PartitionId(0)));
         let mut handover = Handover::default();
         handover.scope_next_epoch(7, Some(2), |_| false);
         handover.scope_next_epoch(8, None, |_| false);
@@ -161,5 +193,19 @@ mod tests {
         assert_eq!(fences(&handover, 10), [10, 10, 10]);
         handover.scope_next_epoch(10, Some(3), |_| false);
         assert_eq!(fences(&handover, 11), [10, 10, 11]);
+    }
+
+    #[test]
+    fn a_move_fences_its_partitions_in_every_keyspace_and_is_no_full_fence() {
+        let fences = |handover: &Handover, id| [0, 1, 2].map(|number| handover.last_fence(11, id, PartitionId(number)));
+        let mut handover = Handover::default();
+        handover.scope_epochs_to(7, 9, &[PartitionId(0)]);
+        handover.scope_next_epoch(9, Some(2), |_| false);
+        assert_eq!(handover.last_set_change(10), 9);
+        handover.scope_epochs_to(10, 11, &[PartitionId(1)]);
+        assert_eq!(fences(&handover, 1), [9, 11, 7]);
+        assert_eq!(fences(&handover, 2), [10, 11, 10]);
+        assert_eq!([handover.last_full_fence(11), handover.last_set_change(11)], [7, 11]);
+        assert_eq!([handover.last_full_fence(12), handover.last_set_change(12)], [12, 12]);
     }
 }

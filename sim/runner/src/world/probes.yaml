@@ -173,6 +173,7 @@
 "metadata: a cluster is bootstrapped": 6761
 "metadata: a member rejoins a recovered cluster": 12
 "metadata: a member stops because its state diverged": "It needs a forked Raft log, and no generated scenario rolls back enough voters for that. `sim/tests/full_runs/forks.rs` does."
+"metadata: a move waits for the end of an overload": 20
 "metadata: a new disk joins the cluster": 613
 "metadata: a placement is fetched from a peer": 622
 "metadata: a replica has caught up with its backlog": 151
@@ -186,6 +187,7 @@
 "metadata: a survivor starts a new group": 423
 "metadata: an abandoned source is reinstated": 21
 "metadata: an epoch begins for a hand-over": 1751
+"metadata: an epoch fences only some partitions": 1000
 "metadata: the log is discarded for a new disk id": 54
 "paxos: a ballot is preempted": 1821
 "paxos: a ballot reaches its deadline": 2294

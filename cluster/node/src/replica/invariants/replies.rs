@@ -124,7 +124,7 @@ impl Check<'_> {
             let promise = self.shadow.value(&promises::partition_promise_key(of.0, of.1), arrived)??;
             let promise = promises::ballot_in(&promise)?;
             // No proposal can use a promise below the GC watermark.
-            let is_usable = promise.epoch == placement.ballot_epoch()
+            let is_usable = promise.epoch == placement.ballot_epoch(of.1)
                 && promise.stamp.time >= self.replica.watermarks.of(of).promised;
             (is_usable && row.epoch == promise.epoch && row < promise).then_some((row.stamp, promise.stamp))
         };

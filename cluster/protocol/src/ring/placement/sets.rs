@@ -44,16 +44,28 @@ impl Placement {
         self.handover.as_deref()
     }
 
-    /// The epoch of this keyspace's CASPaxos ballots: the last that concerned it. Promises and votes of earlier ones are void.
+    /// The epoch of a partition's CASPaxos ballots in this keyspace: the last that concerned it. Promises and votes of earlier ones are void.
     #[doc(hidden)]
-    pub fn ballot_epoch(&self) -> u64 {
-        self.handover().map_or(self.epoch, |handover| handover.last_fence(self.epoch, Some(self.keyspace)))
+    pub fn ballot_epoch(&self, partition: PartitionId) -> u64 {
+        self.handover().map_or(self.epoch, |handover| handover.last_fence(self.epoch, self.keyspace, partition))
     }
 
-    /// The last epoch that concerned all keyspaces. No replica set has changed since.
+    /// The ballot epoch of a key's partition.
+    #[doc(hidden)]
+    pub fn ballot_epoch_of(&self, key: &[u8]) -> u64 {
+        self.ballot_epoch(self.partition_of(key))
+    }
+
+    /// The last epoch that concerned all keyspaces and partitions.
     #[doc(hidden)]
     pub fn cluster_wide_epoch(&self) -> u64 {
-        self.handover().map_or(self.epoch, |handover| handover.last_fence(self.epoch, None))
+        self.handover().map_or(self.epoch, |handover| handover.last_full_fence(self.epoch))
+    }
+
+    /// An epoch since which no replica set has changed.
+    #[doc(hidden)]
+    pub fn replica_set_epoch(&self) -> u64 {
+        self.handover().map_or(self.epoch, |handover| handover.last_set_change(self.epoch))
     }
 
     /// Whether the cluster had a feature in this placement's epoch. Static membership has none from cluster version 3 on.

@@ -1,7 +1,6 @@
 name: "generated from seed 4101637"
 about: >-
-  Fails `recovery` with 94% of the twin's goodput, and `overload` with 9 of 688 outcomes unknown. A node joins during a
-  spike, and the disk of n2 is still saturated five seconds after it.
+  A node joins just before a spike on slow disks. The epochs of its moves must wait for the end of the spike.
 seed: 4101637
 generated: true
 cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }

@@ -1,8 +1,6 @@
 name: "generated from seed 5400372"
 about: >-
-  Fails `overload` with most seeds: 64 to 100% of the peak goodput, and up to 3% unknown. A node joins while the disks are
-  saturated. Each step of its moves begins an epoch for all partitions, which restarts every running request, and makes
-  the next write of every key read a majority first.
+  A node joins while the disks are saturated. The steps of its moves must not void the votes of other partitions.
 seed: 5400372
 generated: true
 cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }

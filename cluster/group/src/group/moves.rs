@@ -1,0 +1,19 @@
+//! The node's side of the pacing of moves; see `move_pacing.rs`.
+
+use stormglass_world::{Clock, World};
+
+use super::Group;
+
+impl Group {
+    /// This node has refused a client's request, because it is overloaded.
+    #[doc(hidden)]
+    pub fn note_overload(&self) {
+        self.shared.move_pacing.note_overload(self.shared.world.clock().now());
+    }
+
+    /// How many epochs of a move this node has deferred as the leader.
+    #[doc(hidden)]
+    pub fn moves_deferred(&self) -> u64 {
+        self.shared.move_pacing.deferrals()
+    }
+}

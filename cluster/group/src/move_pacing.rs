@@ -1,0 +1,102 @@
+//! Spaces the epochs of a rebalance while the metadata leader refuses client requests.
+//!
+//! Each epoch restarts the running requests, and makes all wait for a sync. On saturated disks that takes most of a timeout. So a move
+//! waits for the end of a spike, but not of a lasting overload, which it may be meant to cure. Streaming goes on meanwhile.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use stormglass_metadata::command::Command;
+use stormglass_world::{Instant, probe};
+
+/// An overload is over this long after its last refusal.
+const CALM: Duration = Duration::from_secs(1);
+
+/// The longest that an epoch is deferred.
+const DEFERRAL_MAX: Duration = Duration::from_secs(10);
+
+/// Shared by the node, which reports refusals, and the member, which proposes.
+#[derive(Debug, Default)]
+pub(crate) struct MovePacing(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    overloaded_until: Instant,
+    /// The last epoch whose end was deferred, and until when at most.
+    deferred: Option<(u64, Instant)>,
+    deferrals: u64,
+}
+
+impl MovePacing {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn note_overload(&self, now: Instant) {
+        self.state().overloaded_until = now + CALM;
+    }
+
+    /// How many epochs were deferred.
+    pub(crate) fn deferrals(&self) -> u64 {
+        self.state().deferrals
+    }
+
+    /// Whether a command must be sent again later. `epoch` is the current one.
+    pub(crate) fn defers(&self, command: &Command, epoch: u64, now: Instant) -> bool {
+        let mut state = self.state();
+        if !advances_move(command) || now >= state.overloaded_until {
+            return false;
+        }
+        if let Some((_, until)) = state.deferred.filter(|(deferred, _)| *deferred == epoch) {
+            return now < until;
+        }
+        probe("metadata: a move waits for the end of an overload");
+        tracing::info!("overloaded: the next step of the rebalance waits for up to {} s", DEFERRAL_MAX.as_secs());
+        state.deferred = Some((epoch, now + DEFERRAL_MAX));
+        state.deferrals += 1;
+        true
+    }
+}
+
+/// An abort, and the rebuild of a disk, never wait.
+fn advances_move(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::MovePartitions { .. }
+            | Command::Resize { .. }
+            | Command::PartitionsFilled { .. }
+            | Command::CaughtUp { .. }
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const STEP: Command = Command::Resize { after_epoch: 0 };
+
+    fn at(millis: u64) -> Instant {
+        Instant::from_micros(millis * 1_000)
+    }
+
+    #[test]
+    fn a_move_waits_for_the_end_of_a_spike() {
+        let pacing = MovePacing::default();
+        assert!(!pacing.defers(&STEP, 1, at(0)));
+        pacing.note_overload(at(0));
+        assert!(pacing.defers(&STEP, 1, at(900)));
+        assert!(!pacing.defers(&Command::GiveUpMoving, 1, at(900)));
+        assert!(!pacing.defers(&STEP, 1, at(1_000)));
+    }
+
+    #[test]
+    fn a_lasting_overload_allows_one_epoch_in_ten_seconds() {
+        let pacing = MovePacing::default();
+        let mut epoch = 1;
+        for tick in 0..600 {
+            pacing.note_overload(at(tick * 100));
+            epoch += u64::from(!pacing.defers(&STEP, epoch, at(tick * 100)));
+        }
+        assert_eq!((epoch, pacing.deferrals()), (6, 6));
+    }
+}
