@@ -10,6 +10,7 @@
 //! All versions of a key go to the same table. Nothing references an unfinished output; the caller or the next open removes it.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use bytes::Bytes;
 
@@ -111,6 +112,8 @@ pub(crate) trait Surroundings: Send {
     fn now(&self) -> Instant;
     /// The disk space that the job must leave to other writers.
     fn bytes_kept_free(&self) -> u64;
+    /// Leaves the disk to others after a read or an append that took this long, if they need it.
+    fn make_way(&self, took: Duration) -> impl Future<Output = ()> + Send;
 }
 
 /// Rewrites the input. Syncs the output files but not their directory. Returns `None` if stopped.
@@ -131,8 +134,10 @@ pub(crate) async fn rewrite<C: Cursor, S: Surroundings>(
             Step::Load => {
                 let began = surroundings.now();
                 cursor.load().await?;
-                writer.pace.note_read(surroundings.now().saturating_since(began));
+                let took = surroundings.now().saturating_since(began);
+                writer.pace.note_read(took);
                 cursor.set_readahead(writer.pace.read_bytes);
+                surroundings.make_way(took).await;
             }
             Step::Look => {}
             Step::Begin => writer.begin(disk, surroundings).await?,
@@ -140,7 +145,9 @@ pub(crate) async fn rewrite<C: Cursor, S: Surroundings>(
                 writer.check_space(disk, surroundings.bytes_kept_free()).await?;
                 let began = surroundings.now();
                 writer.write().await?;
-                writer.pace.note_write(surroundings.now().saturating_since(began));
+                let took = surroundings.now().saturating_since(began);
+                writer.pace.note_write(took);
+                surroundings.make_way(took).await;
             }
             Step::Finish => writer.finish(&mut books).await?,
             Step::End => return Ok(Some((writer.outputs, books))),

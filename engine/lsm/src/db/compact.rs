@@ -288,7 +288,7 @@ async fn merge(core: &Arc<Core>, job: &Job) -> Result<Books, Error> {
     plan.created_micros = oldest.unwrap_or(plan.created_micros);
     let sources = inputs.iter().map(|run| Source::Run(RunCursor::new(run.clone(), UNCACHED))).collect();
     let cursor: MergeCursor<Source> = MergeCursor::new(sources);
-    let mut making = Making::new(core);
+    let mut making = Making::in_background(core);
     let input = Input { cursor, tombstones: &tombstones, readers: &readers, plan: &plan };
     let made = rewrite(core.world.disk(), input, &mut making).await;
     let (outputs, books) = match made {

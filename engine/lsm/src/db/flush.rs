@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use super::core::{Core, Frozen};
 use super::watch::watched;
-use crate::compaction::{Input, Output, OutputPlan, Surroundings, Survivors, rewrite};
+use crate::compaction::{Input, Output, OutputPlan, Surroundings, Survivors, pause_for_commit, rewrite};
 use crate::error::Error;
 use crate::format::properties::Tally;
 use crate::merge::Stripes;
@@ -230,11 +230,18 @@ pub(super) async fn remove_segments(core: &Core, first_needed: u32) {
 pub(super) struct Job<'a> {
     core: &'a Arc<Core>,
     begun: Vec<PathBuf>,
+    /// Whether it pauses for commits that wait for the disk.
+    makes_way: bool,
 }
 
 impl<'a> Job<'a> {
     pub(super) fn new(core: &'a Arc<Core>) -> Self {
-        Self { core, begun: Vec::new() }
+        Self { core, begun: Vec::new(), makes_way: false }
+    }
+
+    /// A job for which no writer waits, unless the backlog grows.
+    pub(super) fn in_background(core: &'a Arc<Core>) -> Self {
+        Self { makes_way: true, ..Self::new(core) }
     }
 
     /// Removes the outputs. Any that remain are orphans, which the next open removes.
@@ -274,6 +281,17 @@ impl Surroundings for Job<'_> {
 
     fn bytes_kept_free(&self) -> u64 {
         self.core.bytes_kept_free()
+    }
+
+    async fn make_way(&self, took: Duration) {
+        if !self.makes_way || self.core.pressure.is_throttling() {
+            return;
+        }
+        let now = self.now();
+        if let Some(pause) = pause_for_commit(took, self.core.watchdog.commit.elapsed(now)) {
+            probe("compaction: a job makes way for a commit");
+            self.core.world.clock().sleep_until(now + pause).await;
+        }
     }
 }
 

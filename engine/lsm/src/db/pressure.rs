@@ -146,6 +146,10 @@ impl Pressure {
         self.rate_bytes.store(backlog.admitted_bytes_per_second(drain_bytes), Ordering::Relaxed);
     }
 
+    pub(super) fn is_throttling(&self) -> bool {
+        self.rate_bytes.load(Ordering::Relaxed) != 0
+    }
+
     /// The time until which a write of `bytes` must wait; `None` for no delay.
     pub(super) fn wait(&self, bytes: usize, clock: &impl Clock) -> Option<Instant> {
         let rate = self.rate_bytes.load(Ordering::Relaxed);

@@ -49,7 +49,7 @@ impl Stopwatch {
         Timed(self)
     }
 
-    fn elapsed(&self, now: Instant) -> Duration {
+    pub(super) fn elapsed(&self, now: Instant) -> Duration {
         let began = self.0.load(Ordering::Relaxed).checked_sub(1);
         began.map_or(Duration::ZERO, |began| now.saturating_since(Instant::from_nanos(began)))
     }

@@ -85,6 +85,7 @@
 "commit: the final seal finds no space": 45
 "commit: too many memtables await a flush": 1536
 "compaction: a job fails": 1530
+"compaction: a job makes way for a commit": 100
 "compaction: a manifest edit fails": 343
 "compaction: a merge cannot write its tables": 1178
 "compaction: an output cannot be opened": 252
