@@ -210,6 +210,7 @@ def bucket_loses_the_parts_of_a_removed_node(cluster: Cluster) -> None:
     wait_for_backup(store, 4)
     assert store.names(chunks)
     cluster.run("cluster drain n4")
+    cluster.run("cluster rebalance")
     cluster.run("cluster remove n4")
     nodes[3].stop()
     wait_until("its chunks are pruned", lambda: not store.names(chunks))
