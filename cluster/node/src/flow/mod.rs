@@ -25,7 +25,7 @@ pub(crate) use self::backlog::Backlogs;
 pub(crate) use self::budgets::{Budgets, REQUEST_MEMORY_MAX, ReadBudget};
 pub(crate) use self::counters::Counters;
 pub(crate) use self::gate::{Gate, Work};
-pub(crate) use self::slow_nodes::{SLOW_MIN, SlowNodes, Survey};
+pub(crate) use self::slow_nodes::{LEADER_HANDICAP, SLOW_MIN, SlowNodes, Survey};
 pub(crate) use self::window::Ending;
 pub(crate) use self::working::{InProgress, Working};
 

@@ -16,6 +16,9 @@ use crate::world::NodeId;
 /// No shorter delay counts as slow.
 pub(crate) const SLOW_MIN: Duration = Duration::from_millis(100);
 
+/// Added to the latency of a metadata leader whose requests are slow. Each of them crosses its links and its disk several times.
+pub(crate) const LEADER_HANDICAP: Duration = Duration::from_millis(75);
+
 /// A node is slow once it was late in half of this many rounds, and until it was late in none of the second number.
 const ROUNDS_TO_FIND: u32 = 8;
 const ROUNDS_TO_CLEAR: u32 = 24;
@@ -144,6 +147,8 @@ pub(crate) struct SlowNodes {
     reports: Mutex<BTreeMap<NodeId, (Instant, Vec<u32>)>>,
     /// Until when a slow client request counts.
     clients_affected_until: Mutex<Instant>,
+    /// The same for a metadata request.
+    metadata_affected_until: Mutex<Instant>,
     /// Rung by any sign of slowness. A cluster without one sends no survey.
     pub(crate) bell: Notify,
 }
@@ -164,6 +169,17 @@ impl SlowNodes {
     pub(crate) fn note_slow_request(&self, now: Instant) {
         *self.clients_affected_until.lock().unwrap_or_else(PoisonError::into_inner) = now + SLOW_REQUEST_LIFETIME;
         self.bell.notify_one();
+    }
+
+    pub(crate) fn note_slow_metadata_request(&self, now: Instant) {
+        *self.metadata_affected_until.lock().unwrap_or_else(PoisonError::into_inner) = now + SLOW_REQUEST_LIFETIME;
+        self.note_slow_request(now);
+    }
+
+    /// Whether metadata requests are slow on this node, or a peer finds their leader slow.
+    pub(crate) fn suspects_leader(&self, leader: NodeId, now: Instant) -> bool {
+        let until = *self.metadata_affected_until.lock().unwrap_or_else(PoisonError::into_inner);
+        now < until || !self.reporters(leader, now).is_empty()
     }
 
     pub(crate) fn are_clients_affected(&self, now: Instant) -> bool {

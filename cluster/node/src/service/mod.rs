@@ -203,12 +203,15 @@ impl Service {
                 started.queued_micros = queued.as_micros() as u64;
             }
         }
-        let is_timed = pass.is_some() || matches!(request, Request::Metadata(_));
+        let is_metadata = matches!(request, Request::Metadata(_));
         let late_replies = metrics.replies_late.load(Ordering::Relaxed);
         let mut outcome = self.handlers.call(call, request).await;
         // Whatever makes a report has just read the clock for it.
         let now = if outcome.completed.report.is_some() { world.clock().now() } else { world.clock().read_again() };
-        if is_timed && now.saturating_since(arrived) >= SLOW_MIN {
+        let is_slow = now.saturating_since(arrived) >= SLOW_MIN;
+        if is_slow && is_metadata {
+            flow.slow_nodes.note_slow_metadata_request(now);
+        } else if is_slow && pass.is_some() {
             flow.slow_nodes.note_slow_request(now);
         }
         if let Some(pass) = pass {

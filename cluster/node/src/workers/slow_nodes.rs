@@ -9,7 +9,7 @@ use stormglass_world::{Clock, Instant, World, probe};
 
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
-use crate::flow::Survey;
+use crate::flow::{LEADER_HANDICAP, Survey};
 use crate::interceptor::WorkerKind;
 use crate::message::{Inquiry, ReplicaRequest};
 use crate::metadata::command::Request;
@@ -90,12 +90,21 @@ impl SlowNodeDetector {
         if self.survey.slow.is_empty() && !self.context.flow.slow_nodes.are_clients_affected(clock.now()) {
             latencies.extend(bypassing.iter().map(|(node, latency)| (*node, Some(*latency))));
         }
+        if let Some(leader) = self.suspected_leader(clock.now()) {
+            let samples = latencies.get_mut(&leader).into_iter().flatten().chain(bypassing.get_mut(&leader));
+            samples.for_each(|latency| *latency += LEADER_HANDICAP);
+        }
         let last_replies = peers.iter().map(|node| (*node, coordinator.last_reply_of(*node))).collect();
         let before = std::mem::replace(&mut self.last_replies, last_replies);
         let silent: Vec<_> = peers.into_iter().filter(|node| before.get(node) == self.last_replies.get(node)).collect();
         if let Some(majority) = majority {
             self.survey.record(majority, &latencies, &bypassing, &silent);
         }
+    }
+
+    fn suspected_leader(&self, now: Instant) -> Option<NodeId> {
+        let leader = self.context.group.as_ref()?.view().status.leader?;
+        self.context.flow.slow_nodes.suspects_leader(leader, now).then_some(leader)
     }
 
     fn publish(&self, slow: BTreeSet<NodeId>) {
