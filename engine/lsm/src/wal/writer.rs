@@ -36,6 +36,7 @@ const WRITEBACK_BYTES: Limit<u64> = Limit::new("bytes in a writeback of the WAL"
 
 /// The most that a segment is preallocated ahead of its records.
 const PREALLOCATION_BYTES_MAX: u64 = 256 * 1024;
+const PREALLOCATION_BYTES_FIRST: u64 = 16 * 1024;
 
 /// An atomic batch, ready to be written.
 #[derive(Debug, Clone, Copy)]
@@ -140,7 +141,9 @@ impl Writer {
         let group_bytes: usize = group.iter().map(Append::record_bytes).sum();
         let end = self.length + group_bytes as u64;
         if self.preallocation_bytes > 0 && end > self.allocated {
-            self.allocated = (end + self.preallocation_bytes).next_multiple_of(PREALLOCATION_UNIT_BYTES);
+            // Recovery reads the unused space twice, so a log that is hardly written has little.
+            let ahead = (end / 2).max(PREALLOCATION_BYTES_FIRST).min(self.preallocation_bytes);
+            self.allocated = (end + ahead).next_multiple_of(PREALLOCATION_UNIT_BYTES);
             self.file.preallocate(self.allocated).await;
         }
         let mut buffer = BytesMut::with_capacity(group_bytes);
