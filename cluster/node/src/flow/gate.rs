@@ -31,6 +31,8 @@ pub(crate) struct Work {
     /// The hash of its key.
     pub(crate) key: u64,
     pub(crate) units: u32,
+    /// It does not start while this many units run, whatever the window.
+    pub(crate) running_max: u32,
     pub(crate) timeout: Duration,
 }
 
@@ -69,7 +71,7 @@ impl Class {
         // Requests that an outage has swallowed must not hide its end, so a full window that stands still admits one more.
         let stands_still =
             || now.saturating_since(self.last_change) >= self.window.patience(work.timeout) * work.units.div_ceil(FEW);
-        self.running < self.window.size(now < self.overloaded_until) || stands_still()
+        self.running < self.window.size(now < self.overloaded_until).min(work.running_max) || stands_still()
     }
 
     fn start(&mut self, work: &Work, now: Instant) -> u32 {
@@ -228,7 +230,7 @@ mod tests {
     use super::*;
 
     fn work(class: u64, key: u64) -> Work {
-        Work { class, key, units: 1_000, timeout: Duration::from_secs(1) }
+        Work { class, key, units: 1_000, running_max: u32::MAX, timeout: Duration::from_secs(1) }
     }
 
     #[test]

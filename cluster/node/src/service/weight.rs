@@ -13,6 +13,9 @@ use crate::ring::DATA_KEYSPACE;
 /// A request counts as one more for this many bytes.
 const UNIT_BYTES: usize = 8 << 10;
 
+/// With the usual replication factor and an even load, a replica stores as many writes as this many nodes coordinate.
+const COORDINATORS_PER_REPLICA: usize = 3;
+
 /// The size of its values.
 pub(super) fn bytes(request: &Request) -> usize {
     match request {
@@ -65,11 +68,15 @@ pub(super) fn work(context: &NodeContext, request: &Request, call: &Call) -> Opt
     };
     let of_bytes = bytes(request) / UNIT_BYTES;
     let traits = [kind, (of_bytes > 1).into(), (operation.access == Some(Access::Write)).into(), 0];
+    let units = units + of_bytes + stored_bytes(context, request, operation.keyspace) / UNIT_BYTES;
+    let units = units.clamp(1, u16::MAX.into()) as u32;
+    // A replica that runs out of memory refuses a write that others have stored, and leaves its outcome unknown.
+    let fitting = context.flow.budgets.replica.bytes_max() / COORDINATORS_PER_REPLICA / bytes(request).max(1);
     Some(Work {
         class: xxh3_64_with_seed(operation.keyspace.as_bytes(), u32::from_le_bytes(traits).into()),
         key: operation.key.map_or(call.client.0, |key| xxh3_64(key)),
-        units: (units + of_bytes + stored_bytes(context, request, operation.keyspace) / UNIT_BYTES)
-            .clamp(1, u16::MAX.into()) as u32,
+        units,
+        running_max: u32::try_from(fitting.max(1)).unwrap_or(u32::MAX).saturating_mul(units),
         timeout: call.timeout,
     })
 }
