@@ -9,8 +9,10 @@ use std::time::Duration;
 use stormglass_metadata::command::Command;
 use stormglass_world::{Instant, probe};
 
-/// An overload is over this long after its last refusal.
-const CALM: Duration = Duration::from_secs(1);
+/// An overload is over one timeout after its last refusal, within these bounds. The longer requests may wait, the more their refusals
+/// come in waves.
+const CALM_MIN: Duration = Duration::from_secs(1);
+const CALM_MAX: Duration = Duration::from_secs(5);
 
 /// The longest that an epoch is deferred.
 const DEFERRAL_MAX: Duration = Duration::from_secs(10);
@@ -32,8 +34,9 @@ impl MovePacing {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn note_overload(&self, now: Instant) {
-        self.state().overloaded_until = now + CALM;
+    pub(crate) fn note_overload(&self, now: Instant, timeout: Duration) {
+        let mut state = self.state();
+        state.overloaded_until = state.overloaded_until.max(now + timeout.clamp(CALM_MIN, CALM_MAX));
     }
 
     /// How many epochs were deferred.
@@ -83,7 +86,7 @@ mod tests {
     fn a_move_waits_for_the_end_of_a_spike() {
         let pacing = MovePacing::default();
         assert!(!pacing.defers(&STEP, 1, at(0)));
-        pacing.note_overload(at(0));
+        pacing.note_overload(at(0), Duration::ZERO);
         assert!(pacing.defers(&STEP, 1, at(900)));
         assert!(!pacing.defers(&Command::GiveUpMoving, 1, at(900)));
         assert!(!pacing.defers(&STEP, 1, at(1_000)));
@@ -94,7 +97,7 @@ mod tests {
         let pacing = MovePacing::default();
         let mut epoch = 1;
         for tick in 0..600 {
-            pacing.note_overload(at(tick * 100));
+            pacing.note_overload(at(tick * 100), Duration::ZERO);
             epoch += u64::from(!pacing.defers(&STEP, epoch, at(tick * 100)));
         }
         assert_eq!((epoch, pacing.deferrals()), (6, 6));

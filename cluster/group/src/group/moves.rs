@@ -1,14 +1,16 @@
 //! The node's side of the pacing of moves; see `move_pacing.rs`.
 
+use std::time::Duration;
+
 use stormglass_world::{Clock, World};
 
 use super::Group;
 
 impl Group {
-    /// This node has refused a client's request, because it is overloaded.
+    /// This node has refused a client's request with this timeout, because it is overloaded.
     #[doc(hidden)]
-    pub fn note_overload(&self) {
-        self.shared.move_pacing.note_overload(self.shared.world.clock().now());
+    pub fn note_overload(&self, timeout: Duration) {
+        self.shared.move_pacing.note_overload(self.shared.world.clock().now(), timeout);
     }
 
     /// How many epochs of a move this node has deferred as the leader.

@@ -196,7 +196,12 @@ impl Service {
                 Metrics::add(&flow.counters.requests_queued, 1);
                 pass = Box::pin(flow.gate.enter(work, world.clock())).await;
             }
-            let Some(pass) = &pass else { return Outcome::of(Err(self.shed())) };
+            let Some(pass) = &pass else {
+                if let Some(group) = &self.context.group {
+                    group.note_overload(work.timeout);
+                }
+                return Outcome::of(Err(self.shed()));
+            };
             let queued = pass.began.saturating_since(arrived);
             call.timeout = call.timeout.saturating_sub(queued);
             if let Some(started) = started {
@@ -241,9 +246,6 @@ impl Service {
         probe("admission: a request is refused");
         Metrics::add(&self.context.flow.counters.requests_shed, 1);
         Metrics::add(&self.context.metrics.client_overloaded, 1);
-        if let Some(group) = &self.context.group {
-            group.note_overload();
-        }
         let reason = "the cluster is overloaded; try again later";
         Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Saturation)
     }
