@@ -37,7 +37,16 @@ impl Coordinator {
     ) -> Result<Allowance<'_>, Error> {
         let budgets = &self.flow().budgets;
         let is_page = matches!(request, ReplicaRequest::Scan(_) | ReplicaRequest::Cells(_));
-        let budget = if is_page { &budgets.pages } else { &budgets.rows };
+        let budget = if is_page {
+            &budgets.pages
+        } else if budgets.rows.recent_bytes() > SMALL_BYTES_MAX
+            && !self.flow().row_sizes.are_large(self.placement.keyspace())
+        {
+            probe("coordinator: a small read passes large ones");
+            &budgets.small_rows
+        } else {
+            &budgets.rows
+        };
         let bytes = budget.guess(replies);
         let mut allowance = Allowance { coordinator: self, budget, request, deadline, replies, bytes, slot: None };
         if !allowance.awaits_clients() {
@@ -50,7 +59,14 @@ impl Coordinator {
     }
 }
 
-impl Allowance<'_> {
+impl<'c> Allowance<'c> {
+    /// The budget for a reply of this size. A large row has no place among the small ones.
+    fn budget_for(&self, bytes: usize) -> &'c ReadBudget {
+        let budgets = &self.coordinator.flow().budgets;
+        let is_misplaced = bytes > SMALL_BYTES_MAX && std::ptr::eq(self.budget, &budgets.small_rows);
+        if is_misplaced { &budgets.rows } else { self.budget }
+    }
+
     /// Whether clients must first take the large replies that wait for them.
     fn awaits_clients(&self) -> bool {
         let replies = &self.coordinator.flow().budgets.replies;
@@ -88,7 +104,8 @@ impl Allowance<'_> {
 
     /// Whether a reply has the rows, and not only their size.
     pub(crate) fn suffices(&self, reply: &ReplicaReply) -> bool {
-        self.budget.note(reply.row_bytes().max(needed(reply)));
+        let bytes = reply.row_bytes().max(needed(reply));
+        self.budget_for(bytes).note(bytes);
         if let Some(row) = &reply.row {
             self.coordinator.flow().row_sizes.note(self.coordinator.placement.keyspace(), row.len());
         }
@@ -100,6 +117,7 @@ impl Allowance<'_> {
         probe("coordinator: a read needs a larger reservation");
         Metrics::add(&self.coordinator.flow().counters.reads_enlarged, 1);
         if needed(reply) > self.bytes {
+            self.budget = self.budget_for(needed(reply));
             self.bytes = needed(reply) + needed(reply) / 8;
             Box::pin(self.wait()).await?;
         }

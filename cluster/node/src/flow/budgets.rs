@@ -37,6 +37,8 @@ pub(crate) struct Budgets {
     /// What replicas may answer to reads of keys, and to scans.
     pub(crate) rows: ReadBudget,
     pub(crate) pages: ReadBudget,
+    /// For reads of keys in keyspaces with small rows, while those of others are large.
+    pub(crate) small_rows: ReadBudget,
     /// Appends to feeds. This bounds the queue that they make on a link, so it does not scale.
     pub(crate) appends: Slots,
     total: AtomicUsize,
@@ -53,6 +55,7 @@ impl Default for Budgets {
             replies: Slots::new(usize::MAX),
             rows: for_reads(),
             pages: for_reads(),
+            small_rows: for_reads(),
             appends: Slots::within(usize::MAX, APPEND_BYTES_MAX),
             total: REQUEST_MEMORY_MAX.into(),
         };
@@ -63,7 +66,7 @@ impl Default for Budgets {
 
 impl Budgets {
     /// Each budget, and which part of the total it is. Several of them count the same value.
-    fn shares(&self) -> [(&Slots, usize); 7] {
+    fn shares(&self) -> [(&Slots, usize); 8] {
         [
             (&self.requests, 2),
             (&self.replica, 4),
@@ -72,6 +75,7 @@ impl Budgets {
             (&self.replies, 4),
             (&self.rows.slots, 16),
             (&self.pages.slots, 16),
+            (&self.small_rows.slots, 64),
         ]
     }
 
@@ -94,6 +98,7 @@ impl Budgets {
             + self.replies.bytes()
             + of_reads(&self.rows)
             + of_reads(&self.pages)
+            + of_reads(&self.small_rows)
     }
 }
 

@@ -102,6 +102,7 @@
 "coordinator: a read writes the newest row back": 2873
 "coordinator: a refused write may have been applied": 1266
 "coordinator: a slow read is hedged": 3202
+"coordinator: a small read passes large ones": 20
 "coordinator: a write loses to a suspect clock": 60
 "coordinator: a write meets a newer epoch": 571
 "coordinator: a write times out": 3523
