@@ -62,7 +62,8 @@ impl Lateness {
     }
 
     fn is_steady(self) -> bool {
-        2 * in_last(ROUNDS_TO_FIND, self.data & self.control) >= ROUNDS_TO_FIND
+        // On a lossy link the two are late in different rounds.
+        2 * in_last(ROUNDS_TO_FIND, self.data).min(in_last(ROUNDS_TO_FIND, self.control)) >= ROUNDS_TO_FIND
             || in_last(ROUNDS_TO_FIND_BUSY, self.data) == ROUNDS_TO_FIND_BUSY
     }
 
@@ -255,6 +256,12 @@ mod tests {
             );
             assert_eq!(survey.slow.contains(&NodeId(3)), round == ROUNDS_TO_FIND_BUSY);
         }
+    }
+
+    #[test]
+    fn a_node_is_slow_if_its_connections_lose_frames_in_turn() {
+        assert!(Lateness { data: 0b1010_1010, control: 0b0101_0101, silent: 0 }.is_steady());
+        assert!(!Lateness { data: 0b1111_1111, control: 0b0001_0101, silent: 0 }.is_steady());
     }
 
     #[test]
