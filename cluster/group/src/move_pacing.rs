@@ -1,7 +1,9 @@
-//! Spaces the epochs of a rebalance while the metadata leader refuses client requests.
+//! Spaces the epochs of a rebalance while the metadata leader refuses client requests, and its disk is saturated.
 //!
 //! Each epoch restarts the running requests, and makes all wait for a sync. On saturated disks that takes most of a timeout. So a move
 //! waits for the end of a spike, but not of a lasting overload, which it may be meant to cure. Streaming goes on meanwhile.
+//!
+//! If links or processors are the limit, nothing waits: an epoch is then cheaper than a longer step, whose writes go to more replicas.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

@@ -7,7 +7,7 @@ use stormglass_world::{Clock, World};
 use super::Group;
 
 impl Group {
-    /// This node has refused a client's request with this timeout, because it is overloaded.
+    /// This node has refused a client's request with this timeout, while its disk was saturated.
     #[doc(hidden)]
     pub fn note_overload(&self, timeout: Duration) {
         self.shared.move_pacing.note_overload(self.shared.world.clock().now(), timeout);

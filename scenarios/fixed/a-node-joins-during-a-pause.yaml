@@ -1,0 +1,35 @@
+name: "generated from seed 5705175"
+about: >-
+  On full links, a deferred step keeps sending writes to a fourth replica and prolongs the overload, so it must not wait.
+seed: 5705175
+generated: true
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 1.493971s }
+network: { latency: { median: 500us, p99: 25ms }, loss: 0%, duplicate: 5% }
+disk: { latency: { median: 500us, p99: 25ms }, survival: random }
+workload:
+  clients: 12
+  duration: 10s
+  timeout: 2s
+  consistency: { read: quorum, write: quorum, delete: quorum }
+  target: registers
+  compressible: false
+  rate: 50/s
+  keys: { count: 128, distribution: uniform }
+  mix: { read: 20, write: 80, delete: 0 }
+  value_bytes: 800..1200
+  coordinators: any
+machines: [{ link: 100000B/s, ordered: false }]
+load: { retries: 2 }
+faults:
+  - { at: 1s, for: 2s, pause: { node: any } }
+expect:
+  lost_writes: 0
+  ever_lost_writes: 0
+  stale_reads: 0
+  monotonic_reads: 0
+  linearizable: true
+  converged: true
+  recovery: 5s
+  recovers_within: 4s
+at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }
