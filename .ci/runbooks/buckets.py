@@ -157,7 +157,8 @@ def bucket_outlives_all_machines(cluster: Cluster) -> None:
     (cluster.folder / "data").mkdir()
     cluster.local("backups", store.url, "--verify")
     for node in nodes:
-        cluster.local("cluster", "restore", f"{node.name}.yaml", "--backups", store.url)
+        restored = cluster.local("cluster", "restore", f"{node.name}.yaml", "--backups", store.url)
+        assert "taken at 20" in restored.text, restored.text
     assert sorted(os.listdir(cluster.folder / "data")) == [node.name for node in nodes]
     kept = store.complete()
     cluster.start(*nodes)

@@ -16,7 +16,7 @@ use crate::arguments::load_serve_config;
 use crate::bucket::Bucket;
 use crate::error::Failed;
 use crate::output::say;
-use crate::storage::stored::is_pruned;
+use crate::storage::stored::{is_pruned, time_text};
 
 pub(super) struct Downloaded {
     /// Has a backup folder for each node.
@@ -54,8 +54,14 @@ pub(super) async fn download(url: &str, arguments: &RestoreCluster, scratch: &Pa
         .map_err(|error| Failed::environment(format!("cannot download into `{}`: {error}", parent.display())))?;
     let world = AnyWorld::new(RealWorld::new());
     for (node, part) in parts.iter().filter(|(node, _)| files.is_empty() || files.contains_key(node)) {
-        say(&format!("stormglass: downloading backup {number} of {node}, cluster {cluster:016x}"));
-        match stormglass_archive::download(&world, &bucket, part, &scratch.path.join(node.to_string())).await {
+        let downloading = async {
+            let taken = time_text(Index::read(&bucket, part).await?.created_micros);
+            say(&format!(
+                "stormglass: downloading backup {number} of {node}, cluster {cluster:016x}, taken at {taken}"
+            ));
+            stormglass_archive::download(&world, &bucket, part, &scratch.path.join(node.to_string())).await
+        };
+        match downloading.await {
             Err(Error::Damaged { .. }) if is_pruned(&bucket, &backup).await? => {
                 return Err(Failed::negative(
                     ErrorCode::NotFound,
@@ -79,6 +85,7 @@ fn choose(mut backups: Vec<StoredBackup>, arguments: &RestoreCluster) -> Result<
         )));
     }
     backups.retain(|backup| arguments.backup.is_none_or(|number| number == backup.number));
+    let newest = backups.last().map(|backup| backup.number);
     backups.retain(|backup| backup.is_complete() || (arguments.allow_incomplete && !backup.parts.is_empty()));
     let backup = backups.pop().ok_or_else(|| {
         let number = arguments.backup.map(|number| format!(" {number}")).unwrap_or_default();
@@ -87,6 +94,12 @@ fn choose(mut backups: Vec<StoredBackup>, arguments: &RestoreCluster) -> Result<
             format!("the bucket has no complete backup{number}{cluster}; `stormglass backups URL` lists what it has");
         Failed::negative(ErrorCode::NotFound, message)
     })?;
+    if let Some(newest) = newest.filter(|newest| *newest > backup.number) {
+        let number = backup.number;
+        say(&format!(
+            "warning: restoring backup {number}, because the newer ones, up to {newest}, are incomplete in the bucket"
+        ));
+    }
     if !backup.is_complete() {
         let StoredBackup { number, nodes, parts, .. } = &backup;
         say(&format!("stormglass: backup {number} is INCOMPLETE: the bucket has {} of its {nodes} parts", parts.len()));

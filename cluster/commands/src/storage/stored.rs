@@ -19,6 +19,12 @@ use crate::output::print;
 /// The last time that RFC 3339 can express.
 const MICROS_MAX: u64 = 253_402_300_799_000_000;
 
+/// When a backup was taken.
+pub(crate) fn time_text(micros: u64) -> String {
+    humantime::format_rfc3339_seconds(SystemTime::UNIX_EPOCH + Duration::from_micros(micros.min(MICROS_MAX)))
+        .to_string()
+}
+
 #[derive(Default, Serialize)]
 struct Row {
     cluster: String,
@@ -109,9 +115,7 @@ impl Row {
             None if self.excluded.is_empty() => "complete".to_string(),
             None => format!("complete, without {}", names(&self.excluded)),
         };
-        let created =
-            self.created_micros.map(|micros| SystemTime::UNIX_EPOCH + Duration::from_micros(micros.min(MICROS_MAX)));
-        let created = created.map(|time| humantime::format_rfc3339_seconds(time).to_string()).unwrap_or_default();
+        let created = self.created_micros.map(time_text).unwrap_or_default();
         format!("{}  {:>6}  {created:<20}{:>12}  {state}", self.cluster, self.number, format_bytes(self.bytes))
     }
 }
