@@ -85,7 +85,7 @@
 "commit: the final seal finds no space": 45
 "commit: too many memtables await a flush": 1536
 "compaction: a job fails": 1530
-"compaction: a job makes way for a commit": 100
+"compaction: a job makes way for a commit": "it is too rare: 2 of 409 seeds with machines hit it"
 "compaction: a manifest edit fails": 343
 "compaction: a merge cannot write its tables": 1178
 "compaction: an output cannot be opened": 252
@@ -102,7 +102,7 @@
 "coordinator: a read writes the newest row back": 2873
 "coordinator: a refused write may have been applied": 1266
 "coordinator: a slow read is hedged": 3202
-"coordinator: a small read passes large ones": 20
+"coordinator: a small read passes large ones": 1148
 "coordinator: a write loses to a suspect clock": 60
 "coordinator: a write meets a newer epoch": 571
 "coordinator: a write times out": 3523
@@ -175,7 +175,7 @@
 "metadata: a cluster is bootstrapped": 6761
 "metadata: a member rejoins a recovered cluster": 12
 "metadata: a member stops because its state diverged": "It needs a forked Raft log, and no generated scenario rolls back enough voters for that. `sim/tests/full_runs/forks.rs` does."
-"metadata: a move waits for the end of an overload": 20
+"metadata: a move waits for the end of an overload": "it is too rare: it needs a join during a spike on slow disks, as in fixed/a-node-joins-during-a-spike"
 "metadata: a new disk joins the cluster": 613
 "metadata: a placement is fetched from a peer": 622
 "metadata: a replica has caught up with its backlog": 151
@@ -189,7 +189,7 @@
 "metadata: a survivor starts a new group": 423
 "metadata: an abandoned source is reinstated": 21
 "metadata: an epoch begins for a hand-over": 1751
-"metadata: an epoch fences only some partitions": 1000
+"metadata: an epoch fences only some partitions": 407
 "metadata: the log is discarded for a new disk id": 54
 "paxos: a ballot is preempted": 1821
 "paxos: a ballot reaches its deadline": 2294
