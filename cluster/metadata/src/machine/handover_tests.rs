@@ -196,7 +196,10 @@ fn removing_a_pending_source_gives_it_up() {
     assert_eq!(log.metadata.next_step(), None, "the factor cannot shrink yet");
     log.apply(Command::RemoveNode { node });
     assert!(log.metadata.next_step().is_some());
-    assert_eq!(log.metadata.handover(), Some(Handover::default().at_version(CLUSTER_VERSION)));
+    let handover = log.metadata.handover().unwrap();
+    assert!(handover.backlogs().is_empty() && handover.factors.is_empty());
+    assert!(handover.abandoned.is_empty() && handover.given_up.is_empty());
+    assert_eq!(log.placement().cluster_wide_epoch(), log.placement().epoch());
 }
 
 #[test]
