@@ -1,4 +1,5 @@
-//! The node's side of the pacing of moves; see `move_pacing.rs`.
+//! The node's side of the pacing of moves: it reports its refusals, and reads the metric.
+//! `move_pacing.rs` decides.
 
 use std::time::Duration;
 
@@ -6,11 +7,16 @@ use stormglass_world::{Clock, World};
 
 use super::Group;
 
+/// The disk is the bottleneck if a commit has waited this long when a request is refused.
+const SATURATED_COMMIT: Duration = Duration::from_millis(20);
+
 impl Group {
-    /// This node has refused a client's request with this timeout, while its disk was saturated.
+    /// This node has refused a client's request with this timeout. `commit_age` is that of the write in progress on its data disk.
     #[doc(hidden)]
-    pub fn note_overload(&self, timeout: Duration) {
-        self.shared.move_pacing.note_overload(self.shared.world.clock().now(), timeout);
+    pub fn note_refusal(&self, timeout: Duration, commit_age: Duration) {
+        if commit_age >= SATURATED_COMMIT {
+            self.shared.move_pacing.note_overload(self.shared.world.clock().now(), timeout);
+        }
     }
 
     /// How many epochs of a move this node has deferred as the leader.

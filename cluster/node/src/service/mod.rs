@@ -38,7 +38,6 @@ mod weight;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
 use stormglass_world::send_queue::SMALL_BYTES_MAX;
 use stormglass_world::{Clock, Delivery, Lane, World, probe};
@@ -60,9 +59,6 @@ use crate::outcome::{Cause, Error, ErrorCode, Reported};
 use crate::workers::WorkerStatus;
 use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
-
-/// The disk is the bottleneck if a commit has waited this long when a request is refused.
-const SATURATED_COMMIT: Duration = Duration::from_millis(20);
 
 /// A request as it arrives.
 #[expect(clippy::large_enum_variant, reason = "a box would cost every request an allocation")]
@@ -201,10 +197,8 @@ impl Service {
                 pass = Box::pin(flow.gate.enter(work, world.clock())).await;
             }
             let Some(pass) = &pass else {
-                if let Some(group) = &self.context.group
-                    && self.context.db().stalled_for() >= SATURATED_COMMIT
-                {
-                    group.note_overload(work.timeout);
+                if let Some(group) = &self.context.group {
+                    group.note_refusal(work.timeout, self.context.db().stalled_for());
                 }
                 return Outcome::of(Err(self.shed()));
             };
