@@ -7,11 +7,11 @@ use stormglass_node::node::Node;
 use stormglass_node::vitals::Vitals;
 use stormglass_node::world::ClusterWorld;
 
-use super::{Metric, Values, gauge, label, one};
+use super::{Metric, Values, counter, gauge, label, one};
 
 const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
 
-pub(super) async fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals) -> [Metric; 6] {
+pub(super) async fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals) -> [Metric; 7] {
     let round_trips = node.round_trips(ROUND_TRIP_MAX).await;
     [
         Metric {
@@ -19,6 +19,11 @@ pub(super) async fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals) -> [Met
             help: "Latency of the syncs of the write-ahead log.",
             values: Values::Histogram(vec![(Vec::new(), node.engine().sync_latencies())]),
         },
+        counter(
+            "compaction_paused_seconds",
+            "Time that compactions have paused, because commits were waiting for the disk.",
+            one(node.engine().compaction_pauses().as_secs_f64()),
+        ),
         gauge(
             "peer_round_trip_seconds",
             "The time that each member took to answer a probe, up to 1; absent for one that is down.",

@@ -96,6 +96,7 @@ pub(super) struct Counters {
     pub(super) tables_dropped: AtomicU64,
     pub(super) jobs_failed: AtomicU64,
     pub(super) jobs_running: AtomicU64,
+    pub(super) compaction_pause_micros: AtomicU64,
     pub(super) delayed_writes: AtomicU64,
     pub(super) delayed_micros: AtomicU64,
     pub(super) delay_micros_max: AtomicU64,

@@ -290,6 +290,7 @@ impl Surroundings for Job<'_> {
         let now = self.now();
         if let Some(pause) = pause_for_commit(took, self.core.watchdog.commit.elapsed(now)) {
             probe("compaction: a job makes way for a commit");
+            self.core.counters.compaction_pause_micros.fetch_add(pause.as_micros() as u64, Ordering::Relaxed);
             self.core.world.clock().sleep_until(now + pause).await;
         }
     }

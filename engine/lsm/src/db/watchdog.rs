@@ -73,6 +73,12 @@ impl<W: World> Db<W> {
         self.handle.core.watchdog.syncs.histogram()
     }
 
+    /// How long compactions have paused for commits that were waiting for the disk.
+    #[doc(hidden)]
+    pub fn compaction_pauses(&self) -> Duration {
+        Duration::from_micros(self.handle.core.counters.compaction_pause_micros.load(Ordering::Relaxed))
+    }
+
     /// Writes and syncs a small file in the data directory, to learn whether its disk accepts writes. It also works on a poisoned
     /// engine, which stays poisoned: success means that reopening is worth a try.
     ///
