@@ -204,6 +204,26 @@ def bucket_with_wrong_settings_and_damage(cluster: Cluster) -> None:
 
 
 @runbook("Failing backups")
+def bucket_restore_warns_of_a_newer_incomplete_backup(cluster: Cluster) -> None:
+    store = Seaweed(cluster)
+    nodes = form(cluster, store)
+    parts = f"parts/{cluster.identity()}"
+    wait_for_backup(store, 3)
+    for node in nodes:
+        node.kill()
+    older, newest = (backup["number"] for backup in store.complete()[-2:])
+    markers = [name for name in store.names(parts) if name.endswith(".done")]
+    unfinished = [name for name in markers if int(name.rsplit("/", 1)[1].split("-")[0]) == newest]
+    assert unfinished and all(store.request("DELETE", name) for name in unfinished)
+
+    listed = cluster.local("backups", store.url).text
+    assert "incomplete: none of 3 nodes" in listed and " 0 B" not in listed, listed
+    (cluster.folder / "spare.yaml").write_text(f"node: n1\ndata: spare\nlisten: {nodes[0].address}\n")
+    restored = cluster.local("cluster", "restore", "spare.yaml", "--backups", store.url).text
+    assert f"warning: restoring backup {older}, because the newer ones" in restored, restored
+
+
+@runbook("Failing backups")
 def bucket_loses_the_parts_of_a_removed_node(cluster: Cluster) -> None:
     store = Seaweed(cluster)
     nodes = form(cluster, store, count=4)

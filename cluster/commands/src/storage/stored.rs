@@ -116,6 +116,8 @@ impl Row {
             None => format!("complete, without {}", names(&self.excluded)),
         };
         let created = self.created_micros.map(time_text).unwrap_or_default();
-        format!("{}  {:>6}  {created:<20}{:>12}  {state}", self.cluster, self.number, format_bytes(self.bytes))
+        // The size is that of the finished parts.
+        let size = if self.uploaded.is_empty() { String::new() } else { format_bytes(self.bytes) };
+        format!("{}  {:>6}  {created:<20}{size:>12}  {state}", self.cluster, self.number)
     }
 }
