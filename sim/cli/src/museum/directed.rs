@@ -8,7 +8,7 @@ use super::finder::{Finder, Finders, Finding};
 use super::mutant::Mutant;
 use crate::Failed;
 
-/// Tries the previously recorded case. Then runs the campaigns that the mutant or that case names, for `time` in total.
+/// Tries the previously recorded case. Then [searches](search).
 pub(super) fn find(
     finders: &Finders,
     mutant: &Mutant,
@@ -20,6 +20,16 @@ pub(super) fn find(
     {
         return Ok(Some(earlier.clone()));
     }
+    search(finders, mutant, earlier, time)
+}
+
+/// Runs the campaigns that the mutant or its earlier case names, for `time` in total.
+pub(super) fn search(
+    finders: &Finders,
+    mutant: &Mutant,
+    earlier: Option<&Finding>,
+    time: Duration,
+) -> Result<Option<Finding>, Failed> {
     let campaign = &mutant.definition.campaign;
     let mut scenarios = named_in(campaign, finders.scenarios());
     if let Some(failing) = earlier.and_then(|earlier| earlier.failing.as_ref()) {

@@ -8,7 +8,7 @@
 //!   programs   one build for most mutants, made in `scratch`
 //!   score      searches with every `finder`, and keeps a `record`
 //!   generated  scores the generated campaign alone, by `trial`s: reached, behaved differently, detected
-//!   replay     runs only the recorded failing cases
+//!   replay     runs the recorded failing cases
 //!   readme     the table of results
 //! ```
 
@@ -81,8 +81,8 @@ pub(crate) struct Museum {
     /// Only every Nth mutant, starting with the Ith (1 to N), for a CI matrix.
     #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = parse_shard)]
     shard: (usize, usize),
-    /// The CPU time limit of one search; 100s with --draw.
-    #[arg(default_value_if("draw", IsPresent, "100s"))]
+    /// The CPU time limit of one search; 100s with --draw, and 0s with --replay.
+    #[arg(default_value_if("draw", IsPresent, "100s"), default_value_if("replay", "true", "0s"))]
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = humantime::parse_duration)]
     time: Duration,
     /// Searches for each mutant, from different first seeds.
@@ -107,8 +107,8 @@ pub(crate) struct Museum {
     /// Only write the tables of sim/museum/RESULTS.md from the existing results.
     #[arg(long)]
     readme: bool,
-    /// Run each mutant's recorded failing case instead of searching.
-    #[arg(long, conflicts_with_all = ["check", "readme", "time", "runs", "jobs", "at_least", "no_shrink"])]
+    /// Run each mutant's recorded failing case. If it now passes, search its campaign for --time.
+    #[arg(long, conflicts_with_all = ["check", "readme", "runs", "at_least", "no_shrink"])]
     replay: bool,
     /// Search with `storm fuzz swarm` alone, once, and show whether each mutant was reached, behaved differently and was detected.
     #[arg(long, conflicts_with_all = ["check", "readme", "replay", "runs", "no_shrink"])]
@@ -227,7 +227,7 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
     // An interrupted run should have covered the mutants without a record.
     mutants.sort_by_key(|mutant| results.of(&mutant.name).is_some());
     if arguments.replay {
-        replay::run(&mutants, &programs, &results, is_json)
+        replay::run(arguments, &mutants, &programs, &results, is_json)
     } else if arguments.generated || !arguments.draw.is_empty() {
         generated::run(arguments, &mutants, &programs, is_json)
     } else {
