@@ -318,3 +318,19 @@ fn a_merge_of_everything_answers_only_those_whose_writes_it_saw() {
         );
     });
 }
+
+#[test]
+fn the_write_after_a_batch_larger_than_the_memory_waits_for_its_flush() {
+    run(async {
+        let world = MemoryWorld::new();
+        world.clock.leap();
+        let (db, _) = world.open(small()).await.expect("an engine");
+        // All are admitted before the first flush begins, so backpressure delays none.
+        let put = |key: &'static str| db.put(key, vec![7; 3 << 20]);
+        let (first, second, third, fourth) = tokio::join!(put("a"), put("b"), put("c"), put("d"));
+        for written in [first, second, third, fourth] {
+            written.expect("a large write");
+        }
+        db.close().await.expect("closing");
+    });
+}

@@ -15,7 +15,8 @@ use std::time::Duration;
 
 use super::core::Core;
 use crate::compaction::{Debt, debt};
-use crate::world::{Clock, Instant, World};
+use crate::error::Error;
+use crate::world::{Clock, Instant, World, probe};
 
 /// The longest that a write waits, in nanoseconds.
 const WAIT_NANOS_MAX: u64 = 32_000_000;
@@ -165,6 +166,27 @@ impl Pressure {
         let until = *paid_until;
         drop(paid_until);
         (until.saturating_since(now) >= Duration::from_nanos(WAIT_NANOS_MIN)).then_some(until)
+    }
+}
+
+impl Core {
+    /// Fails if too many memtables await a flush to freeze another. It waits briefly first, because one large batch can exceed the limit
+    /// on an idle disk.
+    pub(super) async fn wait_for_memory(&self) -> Result<(), Error> {
+        let limit = self.options.memory_bytes.saturating_mul(2).max(self.options.memtable_bytes * 8) as u64;
+        if self.frozen_bytes() <= limit {
+            return Ok(());
+        }
+        probe("commit: too many memtables await a flush");
+        let deadline = self.world.clock().now() + Duration::from_nanos(WAIT_NANOS_MAX);
+        while self.frozen_bytes() > limit {
+            if self.world.clock().now() >= deadline {
+                return Err(Error::Overloaded { frozen_bytes: self.frozen_bytes() });
+            }
+            self.rest(&self.done_bell, deadline).await;
+        }
+        // A flush may have poisoned the engine meanwhile.
+        self.check_poison()
     }
 }
 

@@ -304,11 +304,7 @@ impl Committer {
         if !self.is_full(core.options.memtable_bytes) && !early() {
             return Ok(());
         }
-        let frozen_bytes = core.frozen_bytes();
-        if frozen_bytes > core.options.memory_bytes.saturating_mul(2).max(core.options.memtable_bytes * 8) as u64 {
-            probe("commit: too many memtables await a flush");
-            return Err(Error::Overloaded { frozen_bytes });
-        }
+        Box::pin(core.wait_for_memory()).await?;
         Box::pin(self.freeze_or_say_why(core)).await
     }
 
