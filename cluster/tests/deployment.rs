@@ -74,6 +74,9 @@ fn a_node_binds_its_listen_address_and_commands_fail_over_to_it() {
 fn the_check_names_what_cannot_start() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("n1.yaml");
+    fs::create_dir(folder.path().join("copies")).unwrap();
+    fs::write(folder.path().join("copies/n1"), "").unwrap();
+    std::os::unix::fs::symlink("nowhere", folder.path().join("link")).unwrap();
     for (keys, code, reason) in [
         ("data: d\nhttp: http://127.0.0.1:8101".to_string(), 2, "expected host:port"),
         ("data: d\nhttp: 0.0.0.0:7101".to_string(), 2, "HTTP needs another"),
@@ -82,6 +85,9 @@ fn the_check_names_what_cannot_start() {
         ("data: d\nhttp: localhost:7101".to_string(), 2, "HTTP needs another"),
         ("data: d\nbackups: n1.yaml/copies".to_string(), 0, "backups will fail"),
         ("data: d\nbackups: volume/copies".to_string(), 0, "backups will fail"),
+        ("data: d\nbackups: copies".to_string(), 0, "copies/n1 is a directory"),
+        ("data: d\nbackups: link".to_string(), 0, "link is a directory"),
+        ("data: d\nnodes: {n1: \"127.0.0.1:7101\", n2: \"127.0.0.1:07101\"}".to_string(), 2, "n1 and n2 both have"),
         ("data: d\nlog_level: loud".to_string(), 2, "expected one of error, warn"),
         ("data: d\nnodes: {n1: \"127.0.0.1:7101\", n2: \"localhost:7101\"}".to_string(), 2, "n1 and n2 both have"),
         ("data: d\nnodes: {n1: \"127.0.0.1:7102\"}".to_string(), 0, "is forwarded to port 7101"),

@@ -58,7 +58,9 @@ pub(super) fn obstacles(config: &ServeConfig) -> Vec<String> {
 pub(super) fn refuse_shared_address(config: &ServeConfig) -> Result<(), String> {
     let mut owners = BTreeMap::new();
     for (node, address) in &config.node.nodes {
-        if let Some(other) = owners.insert(address.replace("localhost:", "127.0.0.1:"), node) {
+        let text = address.replace("localhost:", "127.0.0.1:");
+        let normalised = text.parse::<SocketAddr>().map_or(text, |socket| socket.to_string());
+        if let Some(other) = owners.insert(normalised, node) {
             return Err(format!("nodes: {other} and {node} both have the address {address}"));
         }
     }
@@ -69,7 +71,9 @@ pub(super) fn refuse_shared_address(config: &ServeConfig) -> Result<(), String> 
 pub(super) fn unusable_backups(config: &ServeConfig) -> Option<String> {
     let folder = config.backups.as_deref()?;
     let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let written = if folder.exists() { folder } else { parent };
+    let own = folder.join(config.node.node.to_string());
+    // A dangling link is in the way too.
+    let written = [own.as_path(), folder].into_iter().find(|path| path.symlink_metadata().is_ok()).unwrap_or(parent);
     let is_usable = written.is_dir() && rustix::fs::access(written, Access::WRITE_OK).is_ok();
     (!is_usable)
         .then(|| format!("backups will fail until {} is a directory that the node may write to", written.display()))
