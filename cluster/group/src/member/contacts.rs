@@ -77,6 +77,10 @@ impl Contacts {
         } else if self.election.is_none() {
             let why = match self.leader {
                 _ if std::mem::take(&mut self.is_transfer_target) => "leadership was transferred to it".to_string(),
+                // One arrived during the election.
+                Some((leader, _)) if self.without_leader(local.now()) < LOST_AFTER / 2 => {
+                    format!("the heartbeats of {leader} were late")
+                }
                 Some((leader, _)) => {
                     let silence = Duration::from_millis(self.without_leader(local.now()).as_millis() as u64);
                     format!("{leader} had been silent for {}", humantime::format_duration(silence))
