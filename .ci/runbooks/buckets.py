@@ -133,6 +133,9 @@ def bucket_outlives_all_machines(cluster: Cluster) -> None:
             wait_until("the stored backup ages", lambda: metric(nodes[0], "stored_backup_age_seconds") > 20)
             wait_until("local backups go on", lambda: metric(nodes[0], "backup_age_seconds") < 5)
             assert nodes[0].has_logged("the backup task `upload` failed")
+            for command in ("top --once", "system backups --all"):
+                shown = cluster.execute([cluster.program, *command.split(), "--json", "--node", nodes[0].address]).text
+                assert "the backup task `upload` failed" in shown, shown
             assert "Connection refused" in cluster.local("serve", "--config", "n1.yaml", "--check").text
             store.start()
             wait_for_backup(store, 3)

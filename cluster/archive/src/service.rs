@@ -12,6 +12,7 @@ use std::time::Duration;
 use futures_util::future::join;
 use stormglass_node::node::Node;
 use stormglass_world::any::{AnyClusterWorld, BoxFuture};
+use stormglass_world::failed_jobs::FailedJobs;
 use stormglass_world::{Clock, NodeId, World};
 
 use crate::catalog::Catalog;
@@ -59,7 +60,7 @@ pub fn run(node: Node<AnyClusterWorld>, policy: Policy, connect: Connect, status
     assert!(policy.keep.is_none_or(|keep| keep >= 2), "the configuration is validated");
     status.lock().interval = policy.interval;
     status.lock().stored_micros = policy.store.as_ref().map(|_| node.world().clock().wall().micros);
-    let service = Service { node, policy, status };
+    let service = Service { node, policy, status, failed_jobs: FailedJobs::default() };
     Box::pin(async move {
         join(service.keep_scheduling(&connect), service.keep_storing()).await;
     })
@@ -69,6 +70,7 @@ struct Service {
     node: Node<AnyClusterWorld>,
     policy: Policy,
     status: Status,
+    failed_jobs: FailedJobs,
 }
 
 /// What saves requests in the next round.
@@ -85,6 +87,25 @@ impl Service {
         clock.sleep_until(clock.now() + time).await;
     }
 
+    /// Reports an attempt in the metrics, the log and the system tables.
+    fn record(&self, task: Task, outcome: Result<(), Error>) {
+        let had_failed = self.status.record(task, outcome.is_err());
+        let name = task.as_str();
+        let failure =
+            outcome.err().map(|error| format!("the backup task `{name}` failed and will be retried: {error}"));
+        match &failure {
+            Some(failure) => {
+                let is_due = self.failed_jobs.should_log(name, self.node.world().clock().now());
+                if is_due || !had_failed {
+                    tracing::error!("{failure}; see the runbook \"Failing backups\"");
+                }
+            }
+            None if had_failed => tracing::info!("the backup task `{name}` no longer fails"),
+            None => {}
+        }
+        self.node.backups().note_task(name, failure);
+    }
+
     fn pause(&self) -> Duration {
         self.policy.interval.map_or(PAUSE_MAX, |interval| (interval / 10).clamp(PAUSE_MIN, PAUSE_MAX))
     }
@@ -97,7 +118,7 @@ impl Service {
             let outcome = back_up_if_due(&self.node, connect, interval).await;
             // Even an attempt that fails makes the other nodes read all their data.
             pause = if outcome.is_ok() { self.pause() } else { (pause * 2).min(interval) };
-            self.status.record(Task::Schedule, outcome);
+            self.record(Task::Schedule, outcome);
         }
     }
 
@@ -119,14 +140,14 @@ impl Service {
     async fn round(&self, cluster: u64, name: NodeId, cache: &mut Cache) {
         let local = match folder::list(&self.node, cluster).await {
             Ok(local) => local,
-            Err(error) if self.policy.store.is_some() => return self.status.record(Task::Upload, Err(error)),
-            Err(error) => return self.status.record(Task::PruneFolder, Err(error)),
+            Err(error) if self.policy.store.is_some() => return self.record(Task::Upload, Err(error)),
+            Err(error) => return self.record(Task::PruneFolder, Err(error)),
         };
         let Some(store) = self.policy.store.as_deref() else { return self.prune_folder(&local, None).await };
         let catalog = match Catalog::read(store, Some(cluster)).await {
             Ok(catalog) => catalog,
             Err(error) => {
-                self.status.record(Task::Upload, Err(error));
+                self.record(Task::Upload, Err(error));
                 return self.prune_folder(&local, None).await;
             }
         };
@@ -135,7 +156,7 @@ impl Service {
         let chosen = choose(&local, &catalog, name);
         self.prune_folder(&local, chosen.map(|backup| backup.manifest.number)).await;
         if let Some(keep) = self.policy.keep {
-            self.status.record(Task::PruneStore, crate::prune::prune(store, &catalog, name, keep).await);
+            self.record(Task::PruneStore, crate::prune::prune(store, &catalog, name, keep).await);
         }
         if let Some(backup) = chosen {
             let upload = Upload {
@@ -149,12 +170,12 @@ impl Service {
             };
             outcome = upload.run(backup, &catalog).await.and(outcome);
         }
-        self.status.record(Task::Upload, outcome);
+        self.record(Task::Upload, outcome);
     }
 
     async fn prune_folder(&self, local: &[LocalBackup], uploading: Option<u32>) {
         if let Some(keep) = self.policy.keep {
-            self.status.record(Task::PruneFolder, folder::prune(&self.node, local, keep, uploading).await);
+            self.record(Task::PruneFolder, folder::prune(&self.node, local, keep, uploading).await);
         }
     }
 

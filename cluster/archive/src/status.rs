@@ -1,11 +1,9 @@
 //! What a node's backup tasks have done, for its metrics.
-//! Every outcome passes through [`Status::record`], which also logs failures and recoveries.
+//! Every outcome passes through [`Status::record`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-
-use crate::error::Error;
 
 /// A recurring task.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,14 +63,10 @@ impl Status {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn record(&self, task: Task, outcome: Result<(), Error>) {
+    /// Counts an attempt, and returns whether the one before it had failed.
+    pub(crate) fn record(&self, task: Task, has_failed: bool) -> bool {
         let mut report = self.lock();
-        *report.failures.entry(task).or_default() += u64::from(outcome.is_err());
-        if let Err(error) = outcome {
-            tracing::error!("the backup task `{}` failed and will be retried: {error}", task.as_str());
-            report.failing.insert(task);
-        } else if report.failing.remove(&task) {
-            tracing::info!("the backup task `{}` no longer fails", task.as_str());
-        }
+        *report.failures.entry(task).or_default() += u64::from(has_failed);
+        if has_failed { !report.failing.insert(task) } else { report.failing.remove(&task) }
     }
 }

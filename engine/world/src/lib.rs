@@ -8,6 +8,7 @@
 //!   observer                  probes, invariants and limits     quantity   sizes and counts with units
 //!   any                       type-erased worlds, for code that is compiled once
 //!   transient                 small buffers that share an allocation
+//!   failed_jobs               how often the failures of a background job are logged
 //! ```
 //!
 //! Each trait documents what it does and does not guarantee. Only optional optimisations have a default body, so an incomplete
@@ -19,6 +20,8 @@ pub mod buggify;
 pub mod clock;
 pub mod contract;
 pub mod disk;
+#[doc(hidden)]
+pub mod failed_jobs;
 pub mod network;
 pub mod observer;
 mod outcome;

@@ -112,10 +112,15 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
     let topology = client.topology(asked.timeout, true).await.unwrap_or_default();
     let transitions = Transitions::of(&topology);
     let seen = leader.as_ref().unwrap_or(&own);
+    let is_moving = topology.placement().is_some_and(|placement| placement.is_moving());
+    let out_of_service = fact_of_all("out_of_service");
     let state_of = |node: &NodeId, member: &Member| {
         let own = all.get(node);
         let transition = match filling.get(node) {
             _ if own.is_some_and(|own| !topology.admits_build(own.speaks)) => Some("build is too old".to_string()),
+            Some(progress) if is_moving && !out_of_service.contains_key(node) => {
+                Some(format!("is receiving partitions: {progress}"))
+            }
             Some(progress) => Some(format!("is rebuilding: {progress}")),
             None if corruption.contains_key(node) => Some(format!("has {}", corruption[node])),
             None => membership((*node, seen.cluster), member, own, seen.strangers.get(node)),

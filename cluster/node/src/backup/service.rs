@@ -9,6 +9,7 @@
 mod hold;
 mod job;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -67,6 +68,8 @@ struct Inner {
     survey_at: Instant,
     /// The highest number in use outside the folder.
     reserved: u32,
+    /// Why each task of the schedule failed, if its last attempt did.
+    task_failures: BTreeMap<&'static str, Option<String>>,
 }
 
 impl Handler<ClientBackup> for Arc<Backups> {
@@ -100,7 +103,9 @@ impl Backups {
     pub(crate) fn new(context: Arc<NodeContext>) -> Self {
         let folder = usual_folder(&context.config.data);
         let survey_at = Instant::default();
-        let inner = Inner { folder, state: BackupState::default(), job: None, stock: None, survey_at, reserved: 0 };
+        let state = BackupState::default();
+        let task_failures = BTreeMap::new();
+        let inner = Inner { folder, state, job: None, stock: None, survey_at, reserved: 0, task_failures };
         Self { context, inner: Mutex::new(inner), folder_lock: RwLock::new(()) }
     }
 
@@ -111,6 +116,17 @@ impl Backups {
     /// Makes later backups take numbers above `number`, even if the folder is empty.
     pub fn reserve_numbers(&self, number: u32) {
         self.backups().reserved = number;
+    }
+
+    /// Records the last attempt of a scheduled task, for the system tables.
+    #[doc(hidden)]
+    pub fn note_task(&self, task: &'static str, failure: Option<String>) {
+        self.backups().task_failures.insert(task, failure);
+    }
+
+    /// Why a scheduled task is failing.
+    pub(crate) fn task_failure(&self) -> Option<String> {
+        self.backups().task_failures.values().flatten().next().cloned()
     }
 
     /// Lists the folder, which may not exist yet.
@@ -144,6 +160,7 @@ impl Backups {
 
     /// The row of the system table.
     pub(crate) fn row(&self) -> serde_json::Value {
+        let task_failure = self.task_failure();
         let Inner { folder, state, stock, .. } = &*self.backups();
         serde_json::json!({
             "folder": folder.to_string_lossy(),
@@ -153,6 +170,7 @@ impl Backups {
             "done_bytes": state.bytes_done,
             "total_bytes": state.bytes_total,
             "last_failure": Some(&state.failure).filter(|failure| !failure.is_empty()),
+            "task_failure": task_failure,
         })
     }
 

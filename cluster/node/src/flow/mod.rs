@@ -12,7 +12,6 @@
 mod backlog;
 mod budgets;
 mod counters;
-mod failed_jobs;
 mod gate;
 mod row_sizes;
 mod slow_nodes;
@@ -35,7 +34,7 @@ pub(crate) struct Flow {
     pub(crate) backlogs: Mutex<Backlogs>,
     pub(crate) budgets: Budgets,
     pub(crate) counters: Counters,
-    pub(crate) failed_jobs: failed_jobs::FailedJobs,
+    pub(crate) failed_jobs: stormglass_world::failed_jobs::FailedJobs,
     pub(crate) gate: Gate,
     pub(crate) row_sizes: row_sizes::RowSizes,
     pub(crate) slow_nodes: SlowNodes,

@@ -119,6 +119,8 @@ impl Monitor {
             "term": status.as_ref().map(|status| status.term),
             "away": self.context.down.load().iter().map(ToString::to_string).collect::<Vec<_>>(),
             "filling": self.workers.streaming.progress().map(|progress| progress.to_string()),
+            "is_rebuilding": coordinator.replica().is_rebuilding(),
+            "is_slow": self.context.flow.slow_nodes.all().contains(&self.context.config.node),
             "engine_state": engine.poisoned.clone().or_else(|| engine.out_of_space.clone()).or_else(|| self.disk_fault()),
             "data_bytes": status::data_bytes(engine),
             "table_bytes": engine.table_bytes(),
@@ -133,6 +135,7 @@ impl Monitor {
             "partitions_behind": self.workers.repairs.hasty(),
             "repair": { "partitions": repair.partitions, "done": repair.done, "obstacle": held_back },
             "backup": self.backups.progress().map(|(done, all)| format!("{done} of {all} bytes")),
+            "backup_task_failure": self.backups.task_failure(),
             "request_failure": self.statistics.requests.last_failure(self.context.world.clock().wall()),
             "latest": self.statistics.samples.latest(),
         })

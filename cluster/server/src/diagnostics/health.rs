@@ -81,6 +81,9 @@ pub(crate) fn overview(nodes: &[NodeSummary], partitions: &[Value], demands: &[D
     let up: BTreeSet<NodeId> = nodes.iter().filter(|seen| seen.ready().is_ok()).map(|seen| seen.node).collect();
     let (level, headline) = match (writes(&up, partitions), refused_keyspaces(&up, demands)) {
         ((Level::Good | Level::Warning, _), Some(refused)) => (Level::Bad, refused),
+        ((Level::Good, _), None) if summaries().any(has_hints) => {
+            (Level::Good, "Writes succeed, and some replicas are still catching up.".to_string())
+        }
         ((Level::Good, headline), None) => with_fewer_replicas(demands).unwrap_or((Level::Good, headline)),
         (of_default_keyspace, _) => of_default_keyspace,
     };
@@ -115,6 +118,10 @@ pub(crate) fn overview(nodes: &[NodeSummary], partitions: &[Value], demands: &[D
         "nodes": nodes.iter().map(node).collect::<Vec<_>>(),
         "partitions": partitions,
     })
+}
+
+fn has_hints(summary: &Value) -> bool {
+    summary["hints"].as_array().is_some_and(|hints| !hints.is_empty())
 }
 
 /// Describes the named keyspaces that refuse writes, if there are any.
@@ -228,19 +235,30 @@ fn troubles_of(seen: &NodeSummary) -> Vec<Trouble> {
     {
         let requests = if failures < 1.5 { "request" } else { "requests" };
         let what = format!("is failing {failures:.0} {requests} per second; the last error was: {reason}");
-        found.push(trouble(Level::Warning, what, "The slow request log shows which replica each one waited for."));
+        found.push(trouble(Level::Warning, what, "`stormglass system requests --all` lists the slow ones."));
     }
     if let Some(corruption) = text("corruption") {
         let remedy =
             "It is repaired once the other replicas are readable. If they are lost, see `stormglass scrub --help`.";
         found.push(trouble(Level::Bad, format!("has {corruption}"), remedy));
     }
-    if let Some(filling) = text("filling") {
-        found.push(trouble(
-            Level::Warning,
-            format!("is rebuilding: {filling}"),
-            "It serves reads once the rebuild is done.",
-        ));
+    match text("filling") {
+        Some(filling) if summary["is_rebuilding"] == false => {
+            let remedy = "It serves its other partitions meanwhile.";
+            found.push(trouble(Level::Warning, format!("is receiving partitions: {filling}"), remedy));
+        }
+        Some(filling) => {
+            let remedy = "It serves reads once the rebuild is done.";
+            found.push(trouble(Level::Warning, format!("is rebuilding: {filling}"), remedy));
+        }
+        None => {}
+    }
+    if summary["is_slow"] == true {
+        let what = "is much slower than the other nodes, and has lost its roles".to_string();
+        found.push(trouble(Level::Warning, what, "Check its disk, processor and network."));
+    }
+    if let Some(failure) = text("backup_task_failure") {
+        found.push(trouble(Level::Warning, format!("reports that {failure}"), "See the runbook \"Failing backups\"."));
     }
     if summary["compactions_failed"].as_u64().is_some_and(|failed| failed > 0)
         && let Some(failure) = text("last_failure")
@@ -317,6 +335,34 @@ mod tests {
             assert_eq!(seen["level"], level, "{up:?}: {seen}");
             assert!(seen["headline"].as_str().is_some_and(|headline| headline.contains(said)), "{up:?}: {seen}");
         }
+    }
+
+    fn alone(summary: Value) -> NodeSummary {
+        NodeSummary { node: NodeId(1), address: String::new(), summary: Ok(summary) }
+    }
+
+    #[test]
+    fn a_move_a_rebuild_a_slow_node_and_a_failing_backup_are_told_apart() {
+        for (summary, said) in [
+            (json!({ "filling": "0 of 9", "is_rebuilding": false }), "is receiving partitions: 0 of 9"),
+            (json!({ "filling": "0 of 9", "is_rebuilding": true }), "is rebuilding: 0 of 9"),
+            (json!({ "filling": "0 of 9" }), "is rebuilding: 0 of 9"),
+            (json!({ "is_slow": true }), "is much slower than the other nodes, and has lost its roles"),
+            (json!({ "backup_task_failure": "the upload failed" }), "reports that the upload failed"),
+        ] {
+            let troubles: Vec<String> = troubles_of(&alone(summary)).into_iter().map(|trouble| trouble.what).collect();
+            assert_eq!(troubles, [said]);
+        }
+    }
+
+    #[test]
+    fn the_headline_does_not_count_replicas_that_await_hints() {
+        let nodes = [1, 2].map(|number| NodeSummary {
+            node: NodeId(number),
+            ..alone(json!({ "hints": [{ "node": "n2", "bytes": 7 }] }))
+        });
+        let seen = overview(&nodes, &[json!({ "partition": 0, "replicas": ["n1", "n2"] })], &[]);
+        assert_eq!(seen["headline"], "Writes succeed, and some replicas are still catching up.");
     }
 
     #[test]

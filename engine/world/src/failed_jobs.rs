@@ -1,20 +1,21 @@
-//! Logs the failures of background jobs. Jobs retry often, so each gets at most one line a minute.
-//! Streaming, backups and the engine's own jobs report their failures themselves.
+//! Decides when the failure of a background job is logged.
+//! Jobs retry often, so each gets at most one line a minute.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use stormglass_world::Instant;
+use crate::Instant;
 
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
 
 /// When each job may be logged again.
-#[derive(Default)]
-pub(crate) struct FailedJobs(Mutex<BTreeMap<&'static str, Instant>>);
+#[derive(Debug, Default)]
+pub struct FailedJobs(Mutex<BTreeMap<&'static str, Instant>>);
 
 impl FailedJobs {
-    pub(crate) fn should_log(&self, job: &'static str, now: Instant) -> bool {
+    /// Whether to log this failure of `job`.
+    pub fn should_log(&self, job: &'static str, now: Instant) -> bool {
         let mut jobs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let next = jobs.entry(job).or_default();
         let is_due = now >= *next;
