@@ -6,9 +6,11 @@
 //!   items        DynamoDB's requests
 //!   table        each request alone and among 64 clients, compared with `table.txt`
 //!   growth       one thing is multiplied by ten, and no cost grows without a stated reason
+//!   feeds        the round trips of a feed with many shards
 //! ```
 
 mod cluster;
+mod feeds;
 mod growth;
 mod items;
 mod operations;

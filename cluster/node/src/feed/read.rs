@@ -7,7 +7,7 @@ use prost::Message;
 
 use super::Cursor;
 use super::barrier::Barrier;
-use super::run::RunReader;
+use super::run::{Round, RunReader, SHARDS_AT_ONCE};
 use super::store::head;
 use crate::Feature;
 use crate::api::{FeedPage, ReadFeed, Sequenced};
@@ -19,8 +19,8 @@ use crate::replication::Store;
 use crate::ring::PartitionId;
 use crate::rpc::together;
 
-/// The shards that are read at a time.
-const AT_ONCE: usize = 16;
+/// The shards whose heads are read at a time, where no changes are expected.
+const HEADS_AT_ONCE: usize = 64;
 
 fn expired(why: &str) -> Error {
     probe("feed: a cursor has expired");
@@ -136,7 +136,7 @@ where
 
 async fn ends(feed: &Store<'_>, shards: &[u16], is_oldest: bool) -> Result<Vec<u64>, Error> {
     let mut positions = Vec::new();
-    for shards in shards.chunks(AT_ONCE) {
+    for shards in shards.chunks(HEADS_AT_ONCE) {
         for read in read_each(shards, |shard| head(feed, shard)).await {
             let (head, _) = read?;
             positions.push(if is_oldest { head.horizon } else { head.end() });
@@ -145,11 +145,19 @@ async fn ends(feed: &Store<'_>, shards: &[u16], is_oldest: bool) -> Result<Vec<u
     Ok(positions)
 }
 
+/// A round without changes is followed by a wider one, so that the end of a feed with many shards takes few round trips.
 async fn fill(reader: &RunReader<'_>, mut page: FeedPage, shards: &[u16]) -> Result<FeedPage, Error> {
     let mut bytes: usize = page.changes.iter().map(|earlier| earlier.change.encoded_len()).sum();
     let mut failure = None;
-    for shards in shards.chunks(AT_ONCE) {
-        let runs = read_each(shards, |shard| reader.read(shard, page.next.positions[usize::from(shard)])).await;
+    let mut unread = shards;
+    let mut width = SHARDS_AT_ONCE;
+    while !unread.is_empty() {
+        let (shards, later) = unread.split_at(width.min(unread.len()));
+        let round = Round::default();
+        let runs = read_each(shards, |shard| reader.read(&round, shard, page.next.positions[usize::from(shard)])).await;
+        let has_changes = runs.iter().flatten().flatten().any(|run| !run.changes.is_empty());
+        width = if has_changes { SHARDS_AT_ONCE } else { HEADS_AT_ONCE };
+        unread = later;
         for (shard, run) in shards.iter().zip(runs) {
             let run = match run {
                 Ok(run) => run.ok_or_else(|| expired("the feed no longer has the changes after the cursor"))?,

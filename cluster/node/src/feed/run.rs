@@ -2,6 +2,9 @@
 //!
 //! A segment may be a single small change, so a run goes on into later segments until it has some kilobytes.
 
+use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
+
 use prost::Message;
 use stormglass_world::{Clock, World, probe};
 
@@ -17,6 +20,25 @@ use crate::versioning::StoredChange;
 
 /// The segments that are read at a time. A run begins with one, and doubles that.
 const AT_ONCE_MAX: u64 = 8;
+
+/// The shards whose segments are read at a time.
+pub(super) const SHARDS_AT_ONCE: usize = 16;
+
+/// Shards that are read together. It limits how many of them read segments, which may be large. The others are left for a later page.
+#[derive(Default)]
+pub(super) struct Round {
+    admitted: Mutex<BTreeSet<u16>>,
+}
+
+impl Round {
+    fn admit(&self, shard: u16) -> bool {
+        let mut admitted = self.admitted.lock().unwrap_or_else(PoisonError::into_inner);
+        if admitted.len() < SHARDS_AT_ONCE {
+            admitted.insert(shard);
+        }
+        admitted.contains(&shard)
+    }
+}
 
 pub(super) struct Run {
     /// Each with its sequence number.
@@ -48,7 +70,7 @@ impl Run {
 
 impl RunReader<'_> {
     /// `None` if the shard no longer has the change at `from`.
-    pub(super) async fn read(&self, shard: u16, from: u64) -> Result<Option<Run>, Error> {
+    pub(super) async fn read(&self, round: &Round, shard: u16, from: u64) -> Result<Option<Run>, Error> {
         let began = self.context.world.clock().now();
         if self.may_lag
             && let Some(end) = self.context.feed_ends.recent((self.feed.id(), shard), began)
@@ -61,7 +83,7 @@ impl RunReader<'_> {
         }
         let (head, version) = head(&self.feed, shard).await?;
         self.context.feed_ends.note((self.feed.id(), shard), End { position: head.end(), version }, began);
-        self.read_from(shard, head, from).await
+        self.read_from(round, shard, head, from).await
     }
 
     async fn has_own_head(&self, shard: u16, end: End) -> bool {
@@ -69,8 +91,11 @@ impl RunReader<'_> {
         own.is_ok_and(|row| row.map(|row| row.version()) == end.version)
     }
 
-    async fn read_from(&self, shard: u16, head: Head, from: u64) -> Result<Option<Run>, Error> {
+    async fn read_from(&self, round: &Round, shard: u16, head: Head, from: u64) -> Result<Option<Run>, Error> {
         let Location::Segment(first, place) = head.locate(from) else { return Ok(None) };
+        if first < head.number && !round.admit(shard) {
+            return Ok(Some(Run { changes: Vec::new(), next: from, is_at_end: false }));
+        }
         let mut run = Run { changes: Vec::new(), next: position(first, place), is_at_end: false };
         let mut number = first;
         while number < head.number {

@@ -1,0 +1,18 @@
+name: a feed with 128 shards ends over slow links
+about: >-
+  Links take 20 ms, and a page of a feed reads every shard twice. It must do so within its timeout.
+seed: 42
+cluster: { nodes: 7, replication: 3, partitions: 128, timeout: 1s, metadata: true, gc_grace: 4s }
+network: { latency: { median: 20ms, p99: 100ms } }
+disk: { latency: 80us, nodes: [{ node: n5, latency: { median: 20ms, p99: 100ms } }] }
+workload:
+  clients: 9
+  duration: 10s
+  timeout: 2s
+  target: documents
+  rate: 200/s
+  keys: { count: 128, distribution: { zipf: 1.2 } }
+  mix: { read: 90, write: 50, delete: 0 }
+  coordinators: outsiders
+expect: { lost_writes: 0, ever_lost_writes: 0, linearizable: true, converged: true, availability: ">= 99%" }
+at_least: { delete: 0 }
