@@ -46,6 +46,10 @@ const SHORT_QUEUE_AGE: Duration = Duration::from_millis(500);
 /// For this long after the first write that is not admitted, writes are deferred instead of shed.
 const GRACE: Duration = Duration::from_secs(1);
 
+/// The rows that may wait for a disk that is still stalled after that. Those that wait for a read, or for another write of their key, have
+/// not asked for admission yet.
+const STALLED_BYTES_MAX: usize = 16 << 20;
+
 /// A deferred write asks again after this long.
 pub(super) const DEFERRAL: Duration = Duration::from_millis(25);
 
@@ -133,7 +137,15 @@ impl Load {
     }
 
     /// Reserves a slot and `bytes` of memory for a request, or rejects it.
-    pub(crate) fn hold(&self, budget: &Slots, bytes: usize) -> Result<Slot, Refusal> {
+    pub(crate) fn hold(
+        &self,
+        budget: &Slots,
+        bytes: usize,
+        stalled_for: impl Fn() -> Duration,
+    ) -> Result<Slot, Refusal> {
+        if bytes > 0 && budget.bytes() > STALLED_BYTES_MAX && stalled_for() > YOUNG + GRACE {
+            return Err(self.reject(Cause::Saturation, "the replica's disk is stalled"));
+        }
         let full = || self.reject(Cause::Backlog, "the replica is overloaded: too many requests in progress");
         budget.take_with(bytes).ok_or_else(full)
     }
@@ -428,9 +440,9 @@ mod tests {
     fn requests_are_bounded_in_bytes() {
         let load = Load::new(Arc::default());
         let budget = &Slots::within(100, 32 << 20);
-        let held: Vec<Slot> = (0..8).map(|_| load.hold(budget, 4 << 20).unwrap()).collect();
-        assert!(load.hold(budget, 4 << 20).is_err());
+        let held: Vec<Slot> = (0..8).map(|_| load.hold(budget, 4 << 20, Duration::default).unwrap()).collect();
+        assert!(load.hold(budget, 4 << 20, Duration::default).is_err());
         drop(held);
-        assert!(load.hold(budget, 4 << 20).is_ok());
+        assert!(load.hold(budget, 4 << 20, Duration::default).is_ok());
     }
 }

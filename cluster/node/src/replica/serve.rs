@@ -88,7 +88,8 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
             ReplicaRequest::Vote(vote) => vote.key.len() + vote.row.as_ref().map_or(0, Bytes::len),
             _ => 0,
         };
-        answer = match (replica.load().hold(&replica.flow().budgets.replica, held), replica.enter().await) {
+        let slot = replica.load().hold(&replica.flow().budgets.replica, held, || replica.db().stalled_for());
+        answer = match (slot, replica.enter().await) {
             (Ok(_held), Ok(())) => answer_once_admitted(replica, request, answer_with).await,
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
