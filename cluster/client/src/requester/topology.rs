@@ -42,9 +42,14 @@ impl Requester {
                     // Only the first read goes to the leader.
                     let stale = is_stale || !all.is_empty();
                     let read = Request::Read { prefix: prefix.to_string(), after, stale };
-                    let Answer::Documents { documents, .. } = self.administer(read, timeout).await? else {
-                        return Err(malformed());
+                    let answer = match self.administer(read.clone(), timeout).await {
+                        // One lost reply would waste all pages so far.
+                        Err(error) if error.code == ErrorCode::Timeout && !all.is_empty() => {
+                            self.administer(read, timeout).await?
+                        }
+                        answer => answer?,
                     };
+                    let Answer::Documents { documents, .. } = answer else { return Err(malformed()) };
                     let Some(last) = documents.keys().next_back().cloned() else { break };
                     all.extend(documents);
                     after = last;
