@@ -33,7 +33,7 @@ pub(crate) enum Ending {
     TooSlow,
     /// It timed out in silence, which may be an outage.
     Unanswered,
-    /// Any other error.
+    /// Any other error, or a request that says nothing about the load.
     Failed,
 }
 

@@ -86,6 +86,11 @@ impl Epochs {
         self.unknown_until_micros.load(Ordering::Acquire) == 0
     }
 
+    /// Whether requests may be waiting for the confirmation.
+    pub(crate) fn awaits_group(&self, now: Instant) -> bool {
+        now.as_micros() < self.unknown_until_micros.load(Ordering::Acquire)
+    }
+
     /// Waits until the group has confirmed the disk, or for a sole replica, until all members have vouched for it.
     pub(crate) async fn confirmed(&self, clock: &impl Clock, is_sole_replica: bool) -> Result<(), Refusal> {
         loop {

@@ -38,6 +38,7 @@ mod weight;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use stormglass_world::send_queue::SMALL_BYTES_MAX;
 use stormglass_world::{Clock, Delivery, Lane, World, probe};
@@ -189,11 +190,16 @@ impl Service {
     async fn execute(&self, mut call: Call, request: Request, started: Option<&mut Started>) -> Outcome<Reply> {
         let NodeContext { flow, metrics, world, .. } = &*self.context;
         let arrived = world.clock().now();
+        // The wait for the confirmation of a restarted node's disk is no sign of load.
+        let is_starting = self.context.coordinator().replica().epochs().awaits_group(arrived);
         let mut pass = None;
         if let Some(work) = weight::work(&self.context, &request, &call) {
             pass = flow.gate.try_enter(work, arrived);
             if pass.is_none() {
                 Metrics::add(&flow.counters.requests_queued, 1);
+                if is_starting {
+                    Box::pin(self.await_confirmation(work.timeout / 2)).await;
+                }
                 pass = Box::pin(flow.gate.enter(work, world.clock())).await;
             }
             let Some(pass) = &pass else {
@@ -221,6 +227,7 @@ impl Service {
         }
         if let Some(pass) = pass {
             let ending = match &outcome.completed.result {
+                _ if is_starting => Ending::Failed,
                 Ok(_) if now.saturating_since(pass.began) >= SLOW_MIN && self.is_congested() => Ending::Delayed,
                 Ok(_) => Ending::Succeeded,
                 Err(error) if error.code != ErrorCode::Timeout || error.cause == Some(Cause::Contention) => {
@@ -235,6 +242,16 @@ impl Service {
             pass.end(ending, now);
         }
         outcome
+    }
+
+    async fn await_confirmation(&self, patience: Duration) {
+        let coordinator = self.context.coordinator();
+        tokio::select! {
+            biased;
+            // The other replicas may serve a request that this one refuses.
+            _ = coordinator.replica().enter() => {}
+            () = self.context.sleep(patience) => {}
+        }
     }
 
     fn is_congested(&self) -> bool {
