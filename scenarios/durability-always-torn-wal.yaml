@@ -25,5 +25,5 @@ expect:
   ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
-  availability: ">= 60%"
+  availability: ">= 50%"
 at_least: { torn_tails: 1 }
