@@ -212,6 +212,10 @@ impl Coordinator {
         let mut round = None;
         if agreement.looks_first() && !is_busy() {
             round = self.look(agreement, &asking, &mut report).await;
+            if round.is_none() {
+                // Its responses do not explain a failure before the first ballot.
+                report.await_answers(&asking.nodes);
+            }
         }
         if round.is_none() && agreement.feed.is_some() && agreement.is_new_write() {
             let until = agreement.started + agreement.timeout() / 3;
