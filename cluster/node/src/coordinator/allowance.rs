@@ -74,12 +74,17 @@ impl<'c> Allowance<'c> {
     }
 
     async fn wait(&mut self) -> Result<(), Error> {
-        self.slot = None;
+        let is_new = self.slot.take().is_none();
         let flow = self.coordinator.flow();
         let clock = self.coordinator.world.clock();
         let now = clock.now();
+        let until = now + self.deadline.saturating_since(now) / 2;
         let reserving = async {
+            let entrance = if is_new { Some(self.budget.entrance.lock().await) } else { None };
+            // The replies may have grown meanwhile.
+            self.bytes = self.bytes.max(self.budget.recent_bytes());
             let slot = self.budget.slots.wait_for(self.replies * self.bytes).await;
+            drop(entrance);
             if self.awaits_clients() {
                 flow.budgets.replies.wait_for(1).await;
             }
@@ -88,7 +93,7 @@ impl<'c> Allowance<'c> {
         self.slot = tokio::select! {
             biased;
             slot = reserving => Some(slot),
-            () = clock.sleep_until(now + self.deadline.saturating_since(now) / 2) => None,
+            () = clock.sleep_until(until) => None,
         };
         if self.slot.is_some() {
             return Ok(());

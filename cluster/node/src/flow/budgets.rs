@@ -4,6 +4,7 @@
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use stormglass_world::Limit;
+use tokio::sync::Mutex;
 
 use crate::rpc::Slots;
 
@@ -46,7 +47,11 @@ pub(crate) struct Budgets {
 
 impl Default for Budgets {
     fn default() -> Self {
-        let for_reads = || ReadBudget { slots: Slots::new(usize::MAX), recent_bytes: AtomicUsize::new(0) };
+        let for_reads = || ReadBudget {
+            slots: Slots::new(usize::MAX),
+            entrance: Mutex::default(),
+            recent_bytes: AtomicUsize::new(0),
+        };
         let budgets = Self {
             requests: Slots::new(REQUESTS_MAX),
             replica: Slots::new(REQUESTS_MAX),
@@ -105,6 +110,8 @@ impl Budgets {
 /// A budget for replies whose size is not known in advance.
 pub(crate) struct ReadBudget {
     pub(crate) slots: Slots,
+    /// New reads wait for `slots` one at a time. So those that need more go first, and few hold replies without a reservation.
+    pub(crate) entrance: Mutex<()>,
     /// A decaying peak. A sample that is lost to a concurrent one does no harm.
     recent_bytes: AtomicUsize,
 }

@@ -7,6 +7,7 @@
 //! A replica that is ahead rejects the request with its epoch, and the coordinator retries there. A replica that is behind fetches the
 //! placement from the coordinator first.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ use crate::outcome::{Cause, Error, ErrorCode};
 use crate::repair::Repairs;
 use crate::replica::{is_point_read, outdated, serve_batch, serve_replica, serve_with_digests};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
-use crate::rpc::{RecentRequests, Slot};
+use crate::rpc::{RecentRequests, Slot, Slots};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// How long a request waits for this node to learn of the cluster, the keyspace or the epoch that it names.
@@ -35,11 +36,13 @@ pub(crate) struct ReplicaService {
     admission: Arc<Admission>,
     repairs: Arc<Repairs>,
     recent_writes: Mutex<RecentRequests>,
+    /// The allowances of each coordinator's scans in progress.
+    pages: Mutex<BTreeMap<NodeId, Slots>>,
 }
 
 impl ReplicaService {
     pub(crate) fn new(context: Arc<NodeContext>, admission: Arc<Admission>, repairs: Arc<Repairs>) -> Self {
-        Self { context, admission, repairs, recent_writes: Mutex::default() }
+        Self { context, admission, repairs, recent_writes: Mutex::default(), pages: Mutex::default() }
     }
 
     /// Starts a request in its own task, or rejects it at once. A duplicate of a write gets no reply.
@@ -56,7 +59,7 @@ impl ReplicaService {
             return;
         }
         let lane = if request.lane() == Lane::Request { Lane::Reply } else { request.lane() };
-        let slot = match self.check_link(from, &header).and_then(|()| self.admit()) {
+        let slot = match self.reserve_link(from, &header, &request).and_then(|page| Ok((self.admit()?, page))) {
             Ok(slot) => slot,
             Err(failure) => {
                 return self.reply(from, vec![(header.request, self.refusal(failure))], false, Delivery::new(lane));
@@ -143,14 +146,23 @@ impl ReplicaService {
     }
 
     /// Refuses a read while its sender has not taken the replies to earlier ones. Other replicas have probably answered those.
-    fn check_link(&self, from: NodeId, header: &Header) -> Result<(), Error> {
-        let budget = self.context.flow.budgets.total() / 8;
-        if header.reply_bytes_max > 0 && self.context.world.network().queued_bytes(Peer::Node(from)) > budget {
+    /// A scan counts from its start, because many can be waiting for the disk.
+    fn reserve_link(&self, from: NodeId, header: &Header, request: &ReplicaRequest) -> Result<Option<Slot>, Error> {
+        if header.reply_bytes_max == 0 {
+            return Ok(None);
+        }
+        let pages = matches!(request, ReplicaRequest::Scan(_) | ReplicaRequest::Cells(_)).then(|| {
+            let mut pages = self.pages.lock().unwrap_or_else(PoisonError::into_inner);
+            pages.entry(from).or_insert_with(|| Slots::new(usize::MAX)).clone()
+        });
+        let bytes =
+            self.context.world.network().queued_bytes(Peer::Node(from)) + pages.as_ref().map_or(0, Slots::bytes);
+        if bytes > self.context.flow.budgets.total() / 8 {
             Metrics::add(&self.context.metrics.replica_overloaded, 1);
             return Err(Error::not_applied(ErrorCode::Overloaded, format!("its link to {from} is full"))
                 .with_cause(Cause::Backlog));
         }
-        Ok(())
+        Ok(pages.map(|pages| pages.overdraw(header.reply_bytes_max as usize)))
     }
 
     fn is_first(&self, from: NodeId, header: &Header) -> bool {
