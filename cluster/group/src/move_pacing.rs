@@ -1,9 +1,10 @@
-//! Spaces the epochs of a rebalance while the metadata leader refuses client requests, and its disk is saturated.
+//! Spaces the epochs of a rebalance while the metadata leader refuses client requests, or its full links delay them.
 //!
 //! Each epoch restarts the running requests, and makes all wait for a sync. On saturated disks that takes most of a timeout. So a move
 //! waits for the end of a spike, but not of a lasting overload, which it may be meant to cure. Streaming goes on meanwhile.
 //!
-//! If links or processors are the limit, nothing waits: an epoch is then cheaper than a longer step, whose writes go to more replicas.
+//! If links or processors are the limit, only the start of a step waits, because its stream would take their capacity from admitted
+//! requests. Its end is then cheaper than a longer step, whose writes go to more replicas.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -26,6 +27,7 @@ pub(crate) struct MovePacing(Mutex<State>);
 #[derive(Debug, Default)]
 struct State {
     overloaded_until: Instant,
+    disk_saturated_until: Instant,
     /// The last epoch whose end was deferred, and until when at most.
     deferred: Option<(u64, Instant)>,
     deferrals: u64,
@@ -36,9 +38,13 @@ impl MovePacing {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn note_overload(&self, now: Instant, timeout: Duration) {
+    pub(crate) fn note_overload(&self, now: Instant, timeout: Duration, is_disk_saturated: bool) {
         let mut state = self.state();
-        state.overloaded_until = state.overloaded_until.max(now + timeout.clamp(CALM_MIN, CALM_MAX));
+        let until = now + timeout.clamp(CALM_MIN, CALM_MAX);
+        state.overloaded_until = state.overloaded_until.max(until);
+        if is_disk_saturated {
+            state.disk_saturated_until = state.disk_saturated_until.max(until);
+        }
     }
 
     /// How many epochs were deferred.
@@ -49,7 +55,13 @@ impl MovePacing {
     /// Whether a command must be sent again later. `epoch` is the current one.
     pub(crate) fn defers(&self, command: &Command, epoch: u64, now: Instant) -> bool {
         let mut state = self.state();
-        if !advances_move(command) || now >= state.overloaded_until {
+        let calm_from = match command {
+            Command::MovePartitions { .. } | Command::Resize { .. } => state.overloaded_until,
+            Command::PartitionsFilled { .. } | Command::CaughtUp { .. } => state.disk_saturated_until,
+            // An abort, and the rebuild of a disk, never wait.
+            _ => return false,
+        };
+        if now >= calm_from {
             return false;
         }
         if let Some((_, until)) = state.deferred.filter(|(deferred, _)| *deferred == epoch) {
@@ -61,17 +73,6 @@ impl MovePacing {
         state.deferrals += 1;
         true
     }
-}
-
-/// An abort, and the rebuild of a disk, never wait.
-fn advances_move(command: &Command) -> bool {
-    matches!(
-        command,
-        Command::MovePartitions { .. }
-            | Command::Resize { .. }
-            | Command::PartitionsFilled { .. }
-            | Command::CaughtUp { .. }
-    )
 }
 
 #[cfg(test)]
@@ -88,10 +89,20 @@ mod tests {
     fn a_move_waits_for_the_end_of_a_spike() {
         let pacing = MovePacing::default();
         assert!(!pacing.defers(&STEP, 1, at(0)));
-        pacing.note_overload(at(0), Duration::ZERO);
+        pacing.note_overload(at(0), Duration::ZERO, false);
         assert!(pacing.defers(&STEP, 1, at(900)));
         assert!(!pacing.defers(&Command::GiveUpMoving, 1, at(900)));
         assert!(!pacing.defers(&STEP, 1, at(1_000)));
+    }
+
+    #[test]
+    fn the_end_of_a_step_waits_only_for_a_saturated_disk() {
+        let pacing = MovePacing::default();
+        let end = Command::CaughtUp { node: stormglass_world::NodeId(1), epoch: 1, read: Vec::new() };
+        pacing.note_overload(at(0), Duration::ZERO, false);
+        assert!(!pacing.defers(&end, 1, at(100)));
+        pacing.note_overload(at(200), Duration::ZERO, true);
+        assert!(pacing.defers(&end, 1, at(300)));
     }
 
     #[test]
@@ -99,7 +110,7 @@ mod tests {
         let pacing = MovePacing::default();
         let mut epoch = 1;
         for tick in 0..600 {
-            pacing.note_overload(at(tick * 100), Duration::ZERO);
+            pacing.note_overload(at(tick * 100), Duration::ZERO, false);
             epoch += u64::from(!pacing.defers(&STEP, epoch, at(tick * 100)));
         }
         assert_eq!((epoch, pacing.deferrals()), (6, 6));

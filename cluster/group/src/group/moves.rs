@@ -1,4 +1,4 @@
-//! The node's side of the pacing of moves: it reports its refusals, and reads the metric.
+//! The node's side of the pacing of moves: it reports its overload, and reads the metric.
 //! `move_pacing.rs` decides.
 
 use std::time::Duration;
@@ -14,9 +14,13 @@ impl Group {
     /// This node has refused a client's request with this timeout. `commit_age` is that of the write in progress on its data disk.
     #[doc(hidden)]
     pub fn note_refusal(&self, timeout: Duration, commit_age: Duration) {
-        if commit_age >= SATURATED_COMMIT {
-            self.shared.move_pacing.note_overload(self.shared.world.clock().now(), timeout);
-        }
+        self.shared.move_pacing.note_overload(self.shared.world.clock().now(), timeout, commit_age >= SATURATED_COMMIT);
+    }
+
+    /// A client's request was slow, while frames were queued for several of this node's links.
+    #[doc(hidden)]
+    pub fn note_full_links(&self) {
+        self.shared.move_pacing.note_overload(self.shared.world.clock().now(), Duration::ZERO, false);
     }
 
     /// How many epochs of a move this node has deferred as the leader.

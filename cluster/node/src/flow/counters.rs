@@ -17,7 +17,7 @@ macro_rules! counters {
                 vec![
                     $((stringify!($name), $description, self.$name.load(Relaxed)),)*
                     ("frames_dropped", "Frames that expired in a send queue, or did not fit.", frames_dropped),
-                    ("moves_deferred", "Epochs of a rebalance that this metadata leader deferred, because its disk was saturated.", moves_deferred),
+                    ("moves_deferred", "Epochs of a rebalance that this metadata leader deferred during an overload.", moves_deferred),
                 ]
             }
         }

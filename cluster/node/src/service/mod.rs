@@ -236,6 +236,11 @@ impl Service {
                 Err(_) if metrics.replies_late.load(Ordering::Relaxed) > late_replies => Ending::TooSlow,
                 Err(_) => Ending::Unanswered,
             };
+            if ending == Ending::Delayed
+                && let Some(group) = &self.context.group
+            {
+                group.note_full_links();
+            }
             if let Some(report) = &mut outcome.completed.report {
                 report.took_micros += pass.began.saturating_since(arrived).as_micros() as u64;
             }
