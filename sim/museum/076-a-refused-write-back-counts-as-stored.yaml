@@ -8,6 +8,6 @@ campaign: storm fuzz scenarios/repair-write-back-rejected.yaml
 edits:
   - item: stored
     replace: |-
-      (from, matches!(write_answer(reply, *stamp).said, Said::Applied | Said::Superseded(_)), newer_epoch)
+      answer.is_stored()
     with: |-
-      (from, !matches!(write_answer(reply, *stamp).said, Said::Nothing), newer_epoch)
+      answer.said != Said::Nothing

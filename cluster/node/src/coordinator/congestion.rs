@@ -1,17 +1,53 @@
+//! What a coordinator does about congestion. It repeats a write for which replicas lacked memory.
+//!
 //! A proposer with full links refuses a write that it could only begin.
 //! Coordinators admit by the mean latency of all keys, which hides one congested proposer among several that have room.
 
 use std::time::Duration;
 
-use super::Coordinator;
+use stormglass_world::{Clock, World};
+
+use super::{Coordinator, LateWrite, NewWrite, Tried};
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
+use crate::versioning::Stamp;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// A forwarded write waits for a link on its way here, to read, to propose and to reply.
 const CROSSINGS: u32 = 4;
 
+/// A write is repeated once, after this part of its timeout, if it has not used more than that. The pause is at most `REPEAT_PAUSE_MAX`.
+const REPEAT_ONE_IN: u32 = 8;
+const REPEAT_PAUSE_MAX: Duration = Duration::from_millis(100);
+
 impl Coordinator {
+    /// Like [`Coordinator::store`]. A burst can fill the memory of two replicas for one slow sync, which would leave the outcome unknown.
+    pub(crate) async fn store_through_burst(&self, write: &NewWrite) -> (Tried<Stamp>, Option<LateWrite>) {
+        let (first, first_late) = self.store(write).await;
+        let lacked_memory = first.newer_epoch.is_none()
+            && first
+                .completed
+                .result
+                .as_ref()
+                .is_err_and(|error| error.is_unknown() && error.cause == Some(Cause::Backlog));
+        if !lacked_memory || self.world.clock().now() > write.started + write.timeout / REPEAT_ONE_IN {
+            return (first, first_late);
+        }
+        Box::pin(async move {
+            self.await_burst(write.timeout).await;
+            let (second, late) = self.store(write).await;
+            (second.unknown_if(true), late.or(first_late))
+        })
+        .await
+    }
+
+    /// Pauses before something is repeated that replicas have refused for lack of memory.
+    pub(super) async fn await_burst(&self, time_left: Duration) {
+        Metrics::add(&self.flow().counters.requests_resent, 1);
+        let clock = self.world.clock();
+        clock.sleep_until(clock.now() + (time_left / REPEAT_ONE_IN).min(REPEAT_PAUSE_MAX)).await;
+    }
+
     /// Whether frames are waiting for several of these nodes. For one alone, the fault is probably that node's.
     pub(crate) fn is_congested(&self, nodes: &[NodeId]) -> bool {
         nodes.iter().filter(|node| self.has_queue(**node)).nth(1).is_some()

@@ -17,7 +17,7 @@ use super::write::{WriteAnswer, WriteOperation};
 use super::{ConsistencyReport, Coordinator, Level, NewWrite, Nodes, Said, Tried};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
-use crate::outcome::{Error, ErrorCode, Reported};
+use crate::outcome::{Cause, Error, ErrorCode, Reported};
 use crate::replica::Origin;
 use crate::rpc::Exchange;
 use crate::versioning::{ReadRow, Stamp};
@@ -249,7 +249,10 @@ impl Coordinator {
                         probe("coordinator: a write-back meets a newer epoch");
                         return Err(read.operation.on_newer_epoch(newer_epoch));
                     }
-                    if stored { read.operation.on_stored(from) } else { read.operation.on_not_stored(from) }
+                    match stored {
+                        Ok(()) => read.operation.on_stored(from),
+                        Err(cause) => read.operation.on_not_stored(from, cause),
+                    }
                 }
                 () = &mut timer => {
                     if clock.now() >= read.deadline {
@@ -363,13 +366,15 @@ fn repair(key: Bytes, row: &ReadRow) -> ReplicaRequest {
     ReplicaRequest::Put(ReplicaPut { key, row: row.stored.clone(), origin: Origin::Repair.to_wire() })
 }
 
-/// Waits for the next write-back reply: the replica, whether it stored the row, and its newer epoch. Pending forever without a write-back.
-async fn stored(write_back: &mut Option<(Exchange, Stamp)>) -> (NodeId, bool, u64) {
+/// Waits for the next write-back reply: the replica, whether it stored the row or why not, and its newer epoch. Pending forever without a
+/// write-back.
+async fn stored(write_back: &mut Option<(Exchange, Stamp)>) -> (NodeId, Result<(), Option<Cause>>, u64) {
     match write_back {
         Some((exchange, stamp)) => {
             let (from, reply) = exchange.reply().await;
             let newer_epoch = reply.newer_epoch;
-            (from, matches!(write_answer(reply, *stamp).said, Said::Applied | Said::Superseded(_)), newer_epoch)
+            let answer = write_answer(reply, *stamp);
+            (from, if answer.is_stored() { Ok(()) } else { Err(answer.cause) }, newer_epoch)
         }
         None => std::future::pending().await,
     }

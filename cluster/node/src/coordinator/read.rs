@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::write::join;
 use super::{ConsistencyReport, Counted, Said, majority};
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::versioning::{Merged, ReadRow, Stamp, covers, merge};
 use crate::world::NodeId;
 
@@ -220,7 +220,7 @@ impl ReadOperation {
     }
 
     /// A replica did not store the row that was written back.
-    pub(super) fn on_not_stored(&mut self, from: NodeId) -> Option<ReadStep> {
+    pub(super) fn on_not_stored(&mut self, from: NodeId, cause: Option<Cause>) -> Option<ReadStep> {
         if self.phase != Phase::WritingBack || self.holds(from) || !self.report.answers.contains_key(&from) {
             return None;
         }
@@ -232,7 +232,7 @@ impl ReadOperation {
         let required = self.must_hold();
         let refused = join(&self.not_stored.iter().copied().collect::<Vec<_>>());
         let reason = format!("the newest version must be on {required} replicas, but {refused} cannot store it");
-        Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, reason)))
+        Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, reason).with_cause(cause)))
     }
 
     fn confirmed(&mut self) -> Option<ReadStep> {
@@ -244,9 +244,10 @@ impl ReadOperation {
     }
 
     fn on_refusal(&mut self, from: NodeId, error: Error) -> Option<ReadStep> {
+        let cause = error.cause;
         self.refused.insert(from, error);
         if self.phase == Phase::WritingBack && self.newest.is_none() {
-            return self.on_not_stored(from);
+            return self.on_not_stored(from, cause);
         }
         if self.phase == Phase::Gathering { self.in_vain() } else { None }
     }
@@ -482,8 +483,8 @@ mod tests {
         let mut read = operation(3, Level::Quorum);
         read.on_answer(NodeId(1), Ok(Some(held(5))), 1);
         read.on_answer(NodeId(2), Ok(Some(held(9))), 2);
-        assert_eq!(read.on_not_stored(NodeId(1)), None);
-        assert!(matches!(read.on_not_stored(NodeId(3)), Some(ReadStep::Fail(failure)) if !failure.is_unknown()));
+        assert_eq!(read.on_not_stored(NodeId(1), None), None);
+        assert!(matches!(read.on_not_stored(NodeId(3), None), Some(ReadStep::Fail(failure)) if !failure.is_unknown()));
     }
 
     #[test]

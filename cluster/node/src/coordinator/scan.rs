@@ -29,7 +29,7 @@ use super::{Coordinator, Level, Tried, majority};
 use crate::limits::MAX_SCAN_ROWS;
 use crate::message::{IndexRange, KeyRange, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::order::Order;
-use crate::outcome::{Error, ErrorCode, Reported};
+use crate::outcome::{Cause, Error, ErrorCode, Reported};
 use crate::register::Current;
 use crate::replica::PAGE_BYTES;
 use crate::ring::{PartitionId, Placement};
@@ -255,6 +255,9 @@ impl Coordinator {
         let terms = || (level, deadline.saturating_since(self.world.clock().now()));
         let read = |key| Box::pin(async move { self.read_again(registers, key, terms(), &mut None).await });
         let reads = together(keys.iter().map(read).collect()).await;
+        if reads.iter().any(|read| read.as_ref().is_err_and(|error| error.cause == Some(Cause::Backlog))) {
+            Box::pin(self.await_burst(terms().1)).await;
+        }
         let mut values = Vec::with_capacity(keys.len());
         for (key, read) in keys.iter().zip(reads) {
             values.push(match read {

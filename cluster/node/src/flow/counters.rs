@@ -29,7 +29,7 @@ counters! {
     requests_shed: "Requests refused after waiting for admission or memory.",
     reads_enlarged: "Replica reads repeated with a larger memory reservation.",
     inquiries: "Questions to another node about an unanswered request.",
-    requests_resent: "Lost requests that were sent to another node again.",
+    requests_resent: "Requests that were sent to another node again, because they were lost or found no memory there.",
     slow_nodes_found: "Times that this node found a node much slower than the rest.",
     elided_bytes: "Bytes of values that were not sent to a node that had them.",
     feed_segments_evicted: "Segments that a feed's size limit removed before their retention.",

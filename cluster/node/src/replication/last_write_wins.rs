@@ -75,7 +75,7 @@ impl Operation for TimestampedWrite {
                 }
             }
         };
-        let (tried, late) = coordinator.store(stamped).await;
+        let (tried, late) = coordinator.store_through_burst(stamped).await;
         (tried.unknown_if(may_be_stored), late.map(Late::Write))
     }
 }

@@ -75,7 +75,7 @@ impl Operation for SiblingWrite {
                 }
             }
         };
-        let (tried, late) = coordinator.store(derived).await;
+        let (tried, late) = coordinator.store_through_burst(derived).await;
         (tried.unknown_if(true), late.map(Late::Write))
     }
 }
