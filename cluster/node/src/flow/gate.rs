@@ -14,7 +14,7 @@ use std::time::Duration;
 use stormglass_world::{Clock, Instant, probe};
 use tokio::sync::oneshot;
 
-use super::window::{Ending, FEW, Sample, Window};
+use crate::rpc::window::{Ending, FEW, Sample, Window};
 
 /// With this many classes, the idle ones are forgotten.
 const CLASSES_MAX: usize = 4_096;

@@ -2,7 +2,7 @@
 //!
 //! | file | decides |
 //! |---|---|
-//! | `window.rs`, `gate.rs` | how many requests run at a time, and which of the others is next |
+//! | `gate.rs`, with `rpc::window` | how many requests run at a time, and which of the others is next |
 //! | `row_sizes.rs` | how many bytes they will probably move |
 //! | `budgets.rs` | how much memory they hold |
 //! | `slow_nodes.rs` | which nodes lose their roles |
@@ -15,7 +15,6 @@ mod counters;
 mod gate;
 mod row_sizes;
 mod slow_nodes;
-mod window;
 mod working;
 
 use std::sync::{Arc, Mutex};
@@ -25,8 +24,8 @@ pub(crate) use self::budgets::{Budgets, REQUEST_MEMORY_MAX, ReadBudget};
 pub(crate) use self::counters::Counters;
 pub(crate) use self::gate::{Gate, Work};
 pub(crate) use self::slow_nodes::{LEADER_HANDICAP, SLOW_MIN, SlowNodes, Survey};
-pub(crate) use self::window::Ending;
 pub(crate) use self::working::{InProgress, Working};
+pub(crate) use crate::rpc::window::Ending;
 
 /// The state that all keyspaces and epochs of a node share.
 #[derive(Default)]

@@ -8,8 +8,8 @@
 //! ```
 //!
 //! A put between nodes gets one reply ([`RecentRequests`]), so that a rejected duplicate is not mistaken for the original. A client
-//! request runs once ([`Duplicates`]), because each execution would get a new stamp. [`Slots`] bounds the work in progress. This module
-//! never retries; only the caller knows whether that is safe.
+//! request runs once ([`Duplicates`]), because each execution would get a new stamp. [`Slots`] and `window.rs` bound the work in progress.
+//! This module never retries; only the caller knows whether that is safe.
 
 mod duplicates;
 mod exchange;
@@ -19,6 +19,8 @@ mod lineage;
 mod recent;
 mod request_numbers;
 mod slots;
+#[doc(hidden)]
+pub mod window;
 
 pub use duplicates::{Duplicates, WINDOW as DUPLICATES_WINDOW};
 pub use exchange::{Exchange, Exchanges};

@@ -18,14 +18,14 @@ const SIZE_FIRST: f64 = 16.0;
 const QUEUE_ONE_IN: u32 = 8;
 
 /// Requests that get no answer at all do not close a window below this.
-pub(super) const FEW: u32 = 8;
+pub const FEW: u32 = 8;
 
 /// A longer timeout does not lengthen the queues, in which other requests wait too.
 const TIMEOUT_MAX: Duration = Duration::from_secs(1);
 
 /// What a request says about the load.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Ending {
+pub enum Ending {
     Succeeded,
     /// It succeeded slowly, and this node's links had queues. So it says nothing about the latency without load.
     Delayed,
@@ -38,20 +38,20 @@ pub(crate) enum Ending {
 }
 
 impl Ending {
-    pub(super) fn is_success(self) -> bool {
+    pub fn is_success(self) -> bool {
         matches!(self, Self::Succeeded | Self::Delayed)
     }
 }
 
 /// A request that has ended.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Sample {
-    pub(super) units: u32,
+pub struct Sample {
+    pub units: u32,
     /// The units that were running once it had started.
-    pub(super) running: u32,
-    pub(super) timeout: Duration,
-    pub(super) took: Duration,
-    pub(super) ending: Ending,
+    pub running: u32,
+    pub timeout: Duration,
+    pub took: Duration,
+    pub ending: Ending,
 }
 
 /// The sums over some samples.
@@ -76,7 +76,7 @@ struct Round {
 }
 
 #[derive(Debug)]
-pub(super) struct Window {
+pub struct Window {
     size: f64,
     /// The least size until requests are refused, because latency varies for other reasons than load too.
     tolerated: f64,
@@ -106,7 +106,7 @@ fn harmless(took: Duration, timeout: Duration) -> f64 {
 }
 
 impl Window {
-    pub(super) fn size(&self, is_overloaded: bool) -> u32 {
+    pub fn size(&self, is_overloaded: bool) -> u32 {
         let size = if is_overloaded { self.size } else { self.size.max(self.tolerated) };
         size.ceil() as u32
     }
@@ -118,11 +118,11 @@ impl Window {
     }
 
     /// If no request ends for this long, those that run are probably lost.
-    pub(super) fn patience(&self, timeout: Duration) -> Duration {
+    pub fn patience(&self, timeout: Duration) -> Duration {
         self.target(timeout).max(2 * self.recent)
     }
 
-    pub(super) fn record(&mut self, sample: Sample, now: Instant) {
+    pub fn record(&mut self, sample: Sample, now: Instant) {
         let Sample { units, running, timeout, took, ending } = sample;
         if ending == Ending::Succeeded && running <= units.max(harmless(took, timeout).ceil() as u32) {
             self.unloaded = if self.unloaded.is_zero() { took } else { (self.unloaded + took) / 2 };
