@@ -17,6 +17,9 @@ const SIZE_FIRST: f64 = 16.0;
 /// The part of a timeout that queues may take.
 const QUEUE_ONE_IN: u32 = 8;
 
+/// A write waits for the group commit before its own, and so may an earlier write of its key. A smaller window does not shorten that.
+const COMMITS_OF_A_WRITE: u32 = 4;
+
 /// Requests that get no answer at all do not close a window below this.
 pub const FEW: u32 = 8;
 
@@ -117,6 +120,11 @@ impl Window {
         (timeout.min(TIMEOUT_MAX) / QUEUE_ONE_IN).max(self.unloaded + headroom).max(Duration::from_millis(1))
     }
 
+    /// The latency that group commits can explain. With the wait for admission, it leaves a quarter of the timeout.
+    fn commit_latency(&self, timeout: Duration) -> Duration {
+        (COMMITS_OF_A_WRITE * self.unloaded).min(timeout.min(TIMEOUT_MAX) * 2 / 5)
+    }
+
     /// If no request ends for this long, those that run are probably lost.
     pub fn patience(&self, timeout: Duration) -> Duration {
         self.target(timeout).max(2 * self.recent)
@@ -127,7 +135,10 @@ impl Window {
         if ending == Ending::Succeeded && running <= units.max(harmless(took, timeout).ceil() as u32) {
             self.unloaded = if self.unloaded.is_zero() { took } else { (self.unloaded + took) / 2 };
         }
-        let target = self.target(timeout);
+        let mut target = self.target(timeout);
+        if ending == Ending::Succeeded {
+            target = target.max(self.commit_latency(timeout));
+        }
         let round = &mut self.round;
         let sums = match ending {
             Ending::Succeeded | Ending::Delayed => &mut round.successes,
@@ -196,6 +207,11 @@ mod tests {
     fn a_saturated_resource_gets_an_eighth_of_a_timeout_of_work() {
         assert!((24..=26).contains(&settled(5_000, |running| 5 * running)));
         assert!((1_200..1_300).contains(&settled(5_000, |running| 1 + running / 10)));
+    }
+
+    #[test]
+    fn waiting_for_a_slow_group_commit_is_not_overload() {
+        assert!(settled(200, |running| 90 * running.min(4)) >= 200);
     }
 
     #[test]

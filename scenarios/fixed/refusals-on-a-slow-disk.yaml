@@ -1,7 +1,6 @@
 name: "generated from seed 8803618"
 about: >-
-  Fails `errors have a reason`. The syncs of n2 take 20 ms, and its WAL segments have 1 KiB, so a write takes 200 to 400 ms. Before
-  any fault, n1 refuses writes as overloaded, at about 50 a second. With segments of 1 MiB the plan holds.
+  The syncs of n2 take 20 ms, and its WAL segments have 1 KiB, so a write waits for several group commits of 80 ms. That is no overload.
 seed: 8803618
 generated: true
 cluster: { nodes: 2, replication: 2, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
