@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::secured::{Secured, run_in};
-use crate::support::lacks;
+use crate::support::{lacks, wait_until};
 
 const PUBLIC: &str = "public";
 const DESCRIBE: &str = "rwbamc";
@@ -141,6 +141,9 @@ fn every_route_admits_exactly_its_roles() {
         ] {
             let (status, _) = send(credential);
             wrong.extend((status != expected).then(|| format!("{request} with {what}: {status}")));
+        }
+        if *name == "query_documents" {
+            wait_until("the index is built", || send(certificate("certs/root")).0 == 200);
         }
         // Those that must be refused go first, while the request is still valid.
         let is_allowed = |letter: char| *allowed == PUBLIC || allowed.contains(letter);
