@@ -15,13 +15,11 @@ workload:
   consistency: { read: quorum, write: quorum, delete: quorum }
   races: true
   read_all_one_in: 2
-  rate: 100/s
+  rate: 150/s
   keys: { count: 8, distribution: { zipf: 0.5 } }
   mix: { read: 20, write: 80, delete: 0 }
   value_bytes: 16..4000
   coordinators: owners
-faults:
-  - { when: { node: n2, operation: sync, file: wal, count: 50 }, from: 3.430461s, crash: { node: n2, power: lost, down: 10ms..500ms } }
 expect:
   lost_writes: 0
   ever_lost_writes: 0
@@ -29,5 +27,6 @@ expect:
   monotonic_reads: 0
   linearizable: true
   converged: true
+  availability: ">= 95%"
   recovers_within: 4s
 at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }

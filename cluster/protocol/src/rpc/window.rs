@@ -17,8 +17,8 @@ const SIZE_FIRST: f64 = 16.0;
 /// The part of a timeout that queues may take.
 const QUEUE_ONE_IN: u32 = 8;
 
-/// A write waits for the group commit before its own, and so may an earlier write of its key. A smaller window does not shorten that.
-const COMMITS_OF_A_WRITE: u32 = 4;
+/// A write waits for the group commit before its own. On a hot key, it may also wait for three earlier writes that did so.
+const COMMITS_OF_A_WRITE: u32 = 8;
 
 /// Requests that get no answer at all do not close a window below this.
 pub const FEW: u32 = 8;
@@ -85,6 +85,8 @@ pub struct Window {
     tolerated: f64,
     /// The latency without a queue; zero before the first sample.
     unloaded: Duration,
+    /// The lowest that `unloaded` has been, which the load of other classes cannot raise.
+    lowest: Duration,
     /// The mean latency of the last successes.
     recent: Duration,
     round: Round,
@@ -96,6 +98,7 @@ impl Default for Window {
             size: SIZE_FIRST,
             tolerated: SIZE_FIRST,
             unloaded: Duration::ZERO,
+            lowest: Duration::ZERO,
             recent: Duration::ZERO,
             round: Round::default(),
         }
@@ -120,9 +123,9 @@ impl Window {
         (timeout.min(TIMEOUT_MAX) / QUEUE_ONE_IN).max(self.unloaded + headroom).max(Duration::from_millis(1))
     }
 
-    /// The latency that group commits can explain. With the wait for admission, it leaves a quarter of the timeout.
+    /// The latency that group commits can explain. A smaller window would hardly shorten it.
     fn commit_latency(&self, timeout: Duration) -> Duration {
-        (COMMITS_OF_A_WRITE * self.unloaded).min(timeout.min(TIMEOUT_MAX) * 2 / 5)
+        (COMMITS_OF_A_WRITE * self.lowest).min(timeout.min(TIMEOUT_MAX) / 2)
     }
 
     /// If no request ends for this long, those that run are probably lost.
@@ -134,9 +137,11 @@ impl Window {
         let Sample { units, running, timeout, took, ending } = sample;
         if ending == Ending::Succeeded && running <= units.max(harmless(took, timeout).ceil() as u32) {
             self.unloaded = if self.unloaded.is_zero() { took } else { (self.unloaded + took) / 2 };
+            self.lowest = if self.lowest.is_zero() { self.unloaded } else { self.lowest.min(self.unloaded) };
         }
         let mut target = self.target(timeout);
-        if ending == Ending::Succeeded {
+        // A larger request is slow for its bytes.
+        if ending == Ending::Succeeded && units == 1 {
             target = target.max(self.commit_latency(timeout));
         }
         let round = &mut self.round;
