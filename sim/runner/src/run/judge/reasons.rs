@@ -232,6 +232,8 @@ const REASONS: &[Reason] = &[
         applies: |case| {
             let arrival = case.request.arrival;
             let timeout_micros = arrival.timeout_micros / if arrival.is_transaction { TRANSACTION_STEPS } else { 1 };
+            // Admission refuses requests while the admitted ones take over half of the timeout.
+            let timeout_micros = timeout_micros / if case.request.error.code == Overloaded { 2 } else { 1 };
             !case.is_calm() && case.plan.cluster.nodes().any(|node| !is_fast_enough(case.plan, node, timeout_micros))
         },
     },
