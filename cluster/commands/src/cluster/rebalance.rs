@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -25,12 +25,15 @@ use super::arguments::{Rebalance, Replace};
 use super::durability::{Ticker, remove};
 use super::{added, check_newcomer};
 use crate::arguments::Asked;
-use crate::connection::{change, connect, wait_for};
+use crate::connection::{change, commit, connect, print_entry, wait_for};
 use crate::error::Failed;
 use crate::output::{print, say};
 
 /// Polling interval.
 const LOOK: Duration = Duration::from_millis(200);
+
+/// After this long without progress, a rebalance says that it is waiting.
+const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// How long a newly added node may take to contact the cluster.
 const MEETING: Duration = Duration::from_secs(10);
@@ -49,7 +52,8 @@ pub(crate) async fn rebalance(rebalance: &Rebalance, json: bool) -> Result<ExitC
         if *stop && metadata.placement().is_some_and(|placement| placement.is_moving()) {
             client.metadata(&Request::Change(Command::GiveUpMoving), asked.timeout).await?;
         }
-        return change(Command::Balance(paused), asked, json).await;
+        let summary = if *stop { "stopped the rebalance, and paused data movement" } else { "paused data movement" };
+        return Ok(print_entry(summary, commit(Command::Balance(paused), asked).await?, json));
     }
     let command = Command::Balance(Balance { evenly: true, is_paused: false });
     if *detach {
@@ -217,7 +221,9 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
             .expect("the template is valid"),
     );
     let mut most = 0;
-    let mut told = usize::MAX;
+    let mut last_left = usize::MAX;
+    let mut last_progress = Instant::now();
+    let mut last_line = Instant::now();
     loop {
         let metadata = client.topology(asked.timeout, false).await?;
         let balance = metadata.balance();
@@ -240,14 +246,20 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
         }
         bar.set_length(most as u64);
         bar.set_position((most - left) as u64);
-        let filling = filling(client, asked).await?;
-        bar.set_message(filling.clone());
-        if !json && !is_shown && left != told {
-            say(&format!(
-                "{left} replicas left to copy{}",
-                if filling.is_empty() { filling } else { format!("; {filling}") }
-            ));
-            told = left;
+        let has_progressed = left != last_left;
+        if has_progressed {
+            last_left = left;
+            last_progress = Instant::now();
+        }
+        let mut detail = filling(client, asked).await?;
+        if detail.is_empty() && last_progress.elapsed() >= SILENCE_MAX {
+            detail = "waiting: a node may be down or overloaded".to_string();
+        }
+        bar.set_message(detail.clone());
+        if !json && !is_shown && (has_progressed || last_line.elapsed() >= SILENCE_MAX) {
+            let separator = if detail.is_empty() { "" } else { "; " };
+            say(&format!("{left} replicas left to copy{separator}{detail}"));
+            last_line = Instant::now();
         }
         tokio::time::sleep(LOOK).await;
     }
