@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use stormglass_world::{Clock, World};
+use stormglass_world::{Clock, World, probe};
 
 use super::{Coordinator, LateWrite, NewWrite, Tried};
 use crate::metrics::Metrics;
@@ -33,6 +33,7 @@ impl Coordinator {
         if !lacked_memory || self.world.clock().now() > write.started + write.timeout / REPEAT_ONE_IN {
             return (first, first_late);
         }
+        probe("coordinator: a write is repeated after a burst");
         Box::pin(async move {
             self.await_burst(write.timeout).await;
             let (second, late) = self.store(write).await;
@@ -44,6 +45,7 @@ impl Coordinator {
     /// Pauses before something is repeated that replicas have refused for lack of memory.
     pub(super) async fn await_burst(&self, time_left: Duration) {
         Metrics::add(&self.flow().counters.requests_resent, 1);
+        tracing::debug!("replicas lacked memory for a write, so it is repeated");
         let clock = self.world.clock();
         clock.sleep_until(clock.now() + (time_left / REPEAT_ONE_IN).min(REPEAT_PAUSE_MAX)).await;
     }

@@ -94,6 +94,7 @@ impl RunReader<'_> {
     async fn read_from(&self, round: &Round, shard: u16, head: Head, from: u64) -> Result<Option<Run>, Error> {
         let Location::Segment(first, place) = head.locate(from) else { return Ok(None) };
         if first < head.number && !round.admit(shard) {
+            probe("feed: a wide round leaves a shard for later");
             return Ok(Some(Run { changes: Vec::new(), next: from, is_at_end: false }));
         }
         let mut run = Run { changes: Vec::new(), next: position(first, place), is_at_end: false };

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use engine::world::Instant;
+use engine::world::{Instant, probe};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::Refusal;
@@ -144,6 +144,7 @@ impl Load {
         stalled_for: impl Fn() -> Duration,
     ) -> Result<Slot, Refusal> {
         if bytes > 0 && budget.bytes() > STALLED_BYTES_MAX && stalled_for() > YOUNG + GRACE {
+            probe("replica: a stalled disk refuses further rows");
             return Err(self.reject(Cause::Saturation, "the replica's disk is stalled"));
         }
         let full = || self.reject(Cause::Backlog, "the replica is overloaded: too many requests in progress");

@@ -250,6 +250,7 @@ impl Service {
     }
 
     async fn await_confirmation(&self, patience: Duration) {
+        probe("admission: a request waits for the confirmation of the disk");
         let coordinator = self.context.coordinator();
         tokio::select! {
             biased;
