@@ -246,8 +246,12 @@ impl Machine {
 
     /// Handles an incoming message.
     pub fn receive(&mut self, message: Message) -> Outputs {
+        let is_better_successor = self.is_better_successor(&message);
         if message.to == self.id && message.from != self.id && self.is_of_this_term(&message) {
             self.answer(message);
+            if is_better_successor {
+                self.campaign_soon();
+            }
         }
         self.finish()
     }

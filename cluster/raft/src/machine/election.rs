@@ -17,6 +17,9 @@ use super::{Leadership, Machine, Role, Successor};
 use crate::log::Body;
 use crate::message::MessageBody;
 
+/// How long a successor with a shorter log has to win anyway.
+const SUCCESSOR_TICKS: u32 = 2;
+
 impl Machine {
     /// Starts a pre-vote, so that a node that cannot win does not raise the others' terms.
     pub(super) fn pre_campaign(&mut self) {
@@ -51,6 +54,19 @@ impl Machine {
             // Persist the term before sending. A node that forgot it could lead the same term twice.
             self.reply(voter, MessageBody::Vote { last_index, last_term, is_asked_for });
         }
+    }
+
+    /// Whether this is a follower's first vote request from a successor whose log is shorter than its own. A deposed leader has not
+    /// brought that node up to date.
+    pub(super) fn is_better_successor(&self, message: &super::Message) -> bool {
+        let MessageBody::Vote { last_index, last_term, is_asked_for: true } = message.body else { return false };
+        !self.is_leader() && message.term > self.hard_state.term && !self.log.is_covered_by(last_index, last_term)
+    }
+
+    /// Shortens the election timeout, because the old leader has stepped down, and its successor may lose.
+    pub(super) fn campaign_soon(&mut self) {
+        probe("raft: a successor has a shorter log");
+        self.patience_ticks = SUCCESSOR_TICKS;
     }
 
     /// Learners and removed nodes cannot lead. The exception is a voter whose removal is uncommitted: it may hold the only copy

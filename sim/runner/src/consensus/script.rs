@@ -16,7 +16,9 @@ use std::fmt::Write;
 use std::path::Path;
 
 use bytes::Bytes;
-use cluster::raft::{Body, Entry, HardState, Machine, Membership, Message, Outputs, Refusal, Settings, Stored};
+use cluster::raft::{
+    Body, Entry, HardState, Machine, Membership, Message, MessageBody, Outputs, Refusal, Settings, Stored,
+};
 use cluster::world::NodeId;
 use engine::world::Rng;
 
@@ -104,6 +106,11 @@ impl Stage {
                 self.call(node(0), None, |machine| machine.change(target));
             }
             "transfer" => self.call(node(0), None, |machine| machine.transfer(node(1))),
+            // The first node campaigns as if the second, its leader, had asked for that.
+            "depose" => self.call(node(0), None, |machine| {
+                let term = machine.status().term;
+                Ok(machine.receive(Message { from: node(1), to: node(0), term, body: MessageBody::Campaign }))
+            }),
             "deliver" => self.deliver(rest),
             "lose" => self.wire.clear(),
             "cut" => self.cut(rest),

@@ -257,6 +257,7 @@
 "raft: a membership change begins": 1198
 "raft: a node starts a pre-vote": 6761
 "raft: a stale leader is told of a newer term": 292
+"raft: a successor has a shorter log": 10
 "raft: a vote is granted": 5690
 "raft: leadership is handed over": 298
 "raft: the log is compacted": 1329
