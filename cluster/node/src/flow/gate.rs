@@ -42,8 +42,8 @@ type Place = (u64, u64);
 struct Waiter {
     work: Work,
     arrived: Instant,
-    /// Gets the units that run once it has started.
-    start: oneshot::Sender<u32>,
+    /// Gets the units that run once it has started, and the time.
+    start: oneshot::Sender<(u32, Instant)>,
 }
 
 #[derive(Default)]
@@ -125,7 +125,7 @@ impl Class {
             && let Some(Waiter { start, .. }) = self.dequeue(place)
         {
             self.round = self.round.max(place.0);
-            if start.send(self.running + work.units).is_ok() {
+            if start.send((self.running + work.units, now)).is_ok() {
                 self.start(&work, now);
             }
         }
@@ -190,9 +190,12 @@ impl Gate {
             };
             tokio::select! {
                 biased;
-                running = &mut started => {
-                    let pass = self.pass(work, running.ok()?, clock.now());
+                admission = &mut started => {
+                    let (running, admitted) = admission.ok()?;
+                    let pass = self.pass(work, running, clock.now());
                     // A busy or paused process may run this task late.
+                    let lag = pass.began.saturating_since(admitted);
+                    self.classes().get_mut(&work.class)?.window.record_start(lag, pass.began);
                     return (pass.began < arrived + work.timeout / 2).then_some(pass);
                 }
                 () = clock.sleep_until(check.min(until)) => {}

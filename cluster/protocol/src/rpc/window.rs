@@ -89,6 +89,8 @@ pub struct Window {
     lowest: Duration,
     /// The mean latency of the last successes.
     recent: Duration,
+    /// Until then, the processors are known to have no queue.
+    idle_until: Instant,
     round: Round,
 }
 
@@ -100,6 +102,7 @@ impl Default for Window {
             unloaded: Duration::ZERO,
             lowest: Duration::ZERO,
             recent: Duration::ZERO,
+            idle_until: Instant::default(),
             round: Round::default(),
         }
     }
@@ -133,6 +136,11 @@ impl Window {
         self.target(timeout).max(2 * self.recent)
     }
 
+    /// Notes how long an admitted request had to wait for a processor.
+    pub fn record_start(&mut self, lag: Duration, now: Instant) {
+        self.idle_until = if lag * COMMITS_OF_A_WRITE < self.lowest { now + TIMEOUT_MAX } else { now };
+    }
+
     pub fn record(&mut self, sample: Sample, now: Instant) {
         let Sample { units, running, timeout, took, ending } = sample;
         if ending == Ending::Succeeded && running <= units.max(harmless(took, timeout).ceil() as u32) {
@@ -141,7 +149,7 @@ impl Window {
         }
         let mut target = self.target(timeout);
         // A larger request is slow for its bytes.
-        if ending == Ending::Succeeded && units == 1 {
+        if ending == Ending::Succeeded && units == 1 && now < self.idle_until {
             target = target.max(self.commit_latency(timeout));
         }
         let round = &mut self.round;
@@ -193,6 +201,10 @@ mod tests {
 
     /// The size after 100 waves from `clients`, given the milliseconds that the nth request of a wave takes.
     fn settled(clients: u32, millis: impl Fn(u32) -> u32) -> u32 {
+        settled_with_lag(clients, Duration::ZERO, millis)
+    }
+
+    fn settled_with_lag(clients: u32, lag: Duration, millis: impl Fn(u32) -> u32) -> u32 {
         let mut window = Window::default();
         let mut now = Instant::default();
         for wave in 0..100 {
@@ -202,6 +214,7 @@ mod tests {
                 let took = Duration::from_millis(millis(running).into()).min(TIMEOUT_MAX);
                 let ending = if took < TIMEOUT_MAX { Ending::Succeeded } else { Ending::TooSlow };
                 now = now + took / running;
+                window.record_start(lag, now);
                 window.record(Sample { units: 1, running, timeout: TIMEOUT_MAX, took, ending }, now);
             }
         }
@@ -217,6 +230,7 @@ mod tests {
     #[test]
     fn waiting_for_a_slow_group_commit_is_not_overload() {
         assert!(settled(200, |running| 90 * running.min(4)) >= 200);
+        assert!(settled_with_lag(200, Duration::from_millis(50), |running| 90 * running.min(4)) <= FEW);
     }
 
     #[test]
