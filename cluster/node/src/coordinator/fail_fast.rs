@@ -43,22 +43,22 @@ pub(super) fn in_vain(
     let asked: Vec<NodeId> = report.answers.keys().copied().filter(|node| counted.counts(*node)).collect();
     let replicas = asked.len();
     let (gone, others): (Vec<NodeId>, Vec<NodeId>) = asked.into_iter().partition(|node| gone.contains(node));
-    for node in others {
-        if !counted.serves(node) {
-            report.note(
-                node,
-                Said::Refused("the replica is being rebuilt and does not count toward the quorum yet".to_string()),
-                0,
-            );
-        }
+    let rebuilding: Vec<NodeId> = others.into_iter().filter(|node| !counted.serves(*node)).collect();
+    // What they have already answered does not count.
+    report.await_answers(&rebuilding);
+    for node in &rebuilding {
+        let reason = "the replica is being rebuilt and does not count toward the quorum yet";
+        report.note(*node, Said::Refused(reason.to_string()), 0);
     }
     for node in &gone {
         report.note(*node, Said::Refused("the failure detector reports the node as down".to_string()), 0);
     }
-    let gone = join(&gone);
+    let mut obstacles = format!("{} cannot be reached", join(&gone));
+    if !rebuilding.is_empty() {
+        obstacles = format!("{obstacles} and {} cannot serve yet", join(&rebuilding));
+    }
     let reason = format!(
-        "{required} of {replicas} replicas are required, but {gone} cannot be reached; try again later, or lower \
-         the consistency level"
+        "{required} of {replicas} replicas are required, but {obstacles}; try again later, or lower the consistency level"
     );
     Some(Error::not_applied(ErrorCode::Unavailable, reason))
 }
