@@ -37,6 +37,7 @@ fn commands(keyspace: &Keyspace) -> Vec<(Command, ErrorCode)> {
         (Command::Weigh { node, percent: 100 }, NotFound),
         (Command::RemoveNode { node }, NotFound),
         (Command::Rules { version: 1 }, InvalidState),
+        (Command::OpenGate { name: missing() }, NotFound),
     ];
     if keyspace.has_documents {
         commands.push((Command::DropIndex { keyspace: name(), name: missing() }, IndexNotFound));
