@@ -6,7 +6,7 @@
 #   storm report campaign out/probes --update-probes sim/runner/src/world/probes.yaml
 "admission: a request is refused": 467
 "admission: a request waits": 1534
-"admission: a request waits for the confirmation of the disk": 100
+"admission: a request waits for the confirmation of the disk": 88
 "agenda: a row is proposed again for its feed": 2333
 "agenda: the entry of a removed row is deleted": "it is too rare: none of 1,659 seeds with transactions hit it"
 "backfill: another pass begins": 1250
@@ -104,7 +104,7 @@
 "coordinator: a refused write may have been applied": 1266
 "coordinator: a slow read is hedged": 3202
 "coordinator: a small read passes large ones": 1148
-"coordinator: a write is repeated after a burst": 10
+"coordinator: a write is repeated after a burst": 211
 "coordinator: a write loses to a suspect clock": 60
 "coordinator: a write meets a newer epoch": 571
 "coordinator: a write times out": 3523
@@ -128,7 +128,7 @@
 "feed: a full outbox delays a write": 163
 "feed: a reader relies on another's read of a head": 300
 "feed: a reader waits for an unpublished change": 1000
-"feed: a wide round leaves a shard for later": 100
+"feed: a wide round leaves a shard for later": "It needs changes in over 16 shards after 16 idle ones, as in `sim/tests/costs/feeds.rs`. None of 4,300 seeds hit it."
 "feed: an append is stored as a segment": 1664
 "feed: another publisher has appended first": 1061
 "feed: publishing fails": 4666
@@ -257,7 +257,7 @@
 "raft: a membership change begins": 1198
 "raft: a node starts a pre-vote": 6761
 "raft: a stale leader is told of a newer term": 292
-"raft: a successor has a shorter log": 10
+"raft: a successor has a shorter log": "it is too rare: it needs a lossy leader under load, as in fixed/a-deposed-leader-has-a-lagging-successor"
 "raft: a vote is granted": 5690
 "raft: leadership is handed over": 298
 "raft: the log is compacted": 1329
@@ -292,7 +292,7 @@
 "replica: a put waits for another of its key": 4750
 "replica: a removal races with a write": 51
 "replica: a request arrives during a rebuild": 571
-"replica: a stalled disk refuses further rows": 10
+"replica: a stalled disk refuses further rows": "it is too rare: it needs large values on a stalled disk, as in fixed/memory-behind-a-stalled-disk"
 "replica: a write arrives for a purged key": 72
 "replica: a write is below the GC watermark": 2
 "replica: a write is too far ahead of the clock": 234
