@@ -241,16 +241,18 @@ impl Backfill {
                 Err(reason) => progress.left.note(&key, reason),
             }
         }
+        let rewrite = async |key: Bytes| {
+            let wanted = |rules| Ok(Wanted::Change(conversion(&rules, republishes)));
+            propose(&self.context, &resolve().await?, key, wanted).await.completed.result
+        };
         for keys in old.chunks(AT_ONCE.get()) {
             probe("backfill: documents are converted");
-            let rewriting = keys.iter().map(|key| {
-                Box::pin(async {
-                    let wanted = |rules| Ok(Wanted::Change(conversion(&rules, republishes)));
-                    propose(&self.context, &resolve().await?, key.clone(), wanted).await.completed.result
-                })
-            });
-            for written in together(rewriting.collect()).await {
-                written?;
+            let results = together(keys.iter().map(|key| Box::pin(rewrite(key.clone()))).collect()).await;
+            for (key, result) in keys.iter().zip(results) {
+                // The others may have crowded it out, and would do so again if the whole page were repeated.
+                if result.is_err() {
+                    Box::pin(rewrite(key.clone())).await?;
+                }
                 progress.rewritten += 1;
             }
         }
