@@ -23,6 +23,9 @@ use crate::ring::{DATA_KEYSPACE, Placement, has_partitioner};
 /// The polling interval while waiting for metadata.
 const POLL: Duration = Duration::from_millis(5);
 
+/// How long a request waits for this node to learn of an internal keyspace. It may instead have been dropped, with its feed or index.
+const CREATION_WAIT_MAX: Duration = Duration::from_secs(5);
+
 /// Creates the data model of a kind, or of a registered name. Returns `None` for a name that this build lacks.
 pub(crate) type ModelFactory = fn(&Kind, Option<&str>, &[Former]) -> Option<Arc<dyn DataModel>>;
 
@@ -191,7 +194,8 @@ impl NodeContext {
         };
         let started = self.world.clock().now();
         if is_internal(&route.keyspace) {
-            self.wait_until(started + route.timeout, || group.keyspaces().get(&route.keyspace).is_some()).await?;
+            let deadline = started + route.timeout.min(CREATION_WAIT_MAX);
+            self.wait_until(deadline, || group.keyspaces().get(&route.keyspace).is_some()).await?;
         }
         let (keyspace, kind) = group.keyspace(&route.keyspace, route.caller, route.timeout).await?;
         group.until_it_can_place(keyspace.id, self.world.clock(), route.timeout).await;
