@@ -112,6 +112,24 @@ fn next_row(key: &[u8], row: usize) -> Vec<u8> {
     next
 }
 
+/// The start of a column with a version limit, through the cells that a page has resumed it with.
+///
+/// A token counts the newer cells that an earlier quorum had. A replica with more of them may have reclaimed the next ones, so that
+/// evicted cells of a stale replica would take their place. Only a read from the column's start shows that.
+fn resumed_column(selection: &Selection, layout: &Layout, cells: &[(Bytes, Bytes)]) -> Option<Selection> {
+    let scopes = Scopes::of(&selection.from);
+    if selection.newer == 0 || scopes.column == 0 {
+        return None;
+    }
+    let versions = layout.versions_at(&selection.from)?;
+    let from = selection.from.slice(..scopes.column);
+    let (last, _) = cells.iter().take_while(|(key, _)| key.starts_with(&from)).last()?;
+    let until = [last, &[0][..]].concat().into();
+    // A full page would leave open whether more cells follow.
+    let limit = versions.saturating_add(1).min(MAX_SCAN_ROWS as u32);
+    Some(Selection { from, until, limit, latest: 0, newer: 0, taken: 0, ..selection.clone() })
+}
+
 /// Reads a page of cells for a client.
 pub(crate) async fn read_cells(context: &NodeContext, target: &Target, selection: &Selection) -> Outcome<CellsFound> {
     context.across_epochs(target, CellRead { context, selection }).await
@@ -202,6 +220,27 @@ impl CellReader<'_> {
     }
 
     async fn forwards(
+        &self,
+        section: &Section,
+        layout: &Retention,
+        terms: Terms,
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<CellsFound, Error> {
+        let mut found = self.forwards_from_token(section, layout, terms, newer_epoch).await?;
+        if let Some(selection) = resumed_column(&section.selection, &layout.layout, &found.cells) {
+            let until = selection.until.clone();
+            let partition = Some(self.placement.partition_of(&selection.from));
+            let column = Section { partition, selection, next: None };
+            let retained = Box::pin(self.forwards_from_token(&column, layout, terms, newer_epoch)).await?;
+            let known_until = retained.next.map_or(until, |next| next.key);
+            let is_retained = |key: &Bytes| retained.cells.binary_search_by(|(other, _)| other.cmp(key)).is_ok();
+            found.cells.retain(|(key, _)| *key >= known_until || is_retained(key));
+            add_costs(&mut found.costs, retained.costs);
+        }
+        Ok(found)
+    }
+
+    async fn forwards_from_token(
         &self,
         section: &Section,
         layout: &Retention,
