@@ -198,6 +198,15 @@ impl Machine {
         self.lock().serving.clone()
     }
 
+    /// Marks the start of a graceful shutdown, during which the node refuses requests.
+    pub(super) fn begin_stopping(&self) {
+        let mut slot = self.lock();
+        slot.is_stopping = true;
+        if let Some(judge) = &slot.judge {
+            judge.begin(Episode::Restart(self.config.node));
+        }
+    }
+
     /// Releases a process that is about to crash, counting an interrupted recovery if it was still starting.
     pub(super) fn strike(&self) {
         let recovers = |slot: &Slot| slot.serving.is_none() && slot.failure.is_none();

@@ -332,7 +332,7 @@ impl Cluster {
     pub(super) async fn shut_down(&self, node: NodeId) -> u64 {
         let closed = async {
             let serving = self.member(node).serving()?;
-            self.member(node).lock().is_stopping = true;
+            self.member(node).begin_stopping();
             serving.finish_requests().await;
             // A failed engine may have been closed already. Closing it again succeeds, and says nothing about its WAL.
             let has_failed = serving.needs_reopening();
