@@ -24,6 +24,8 @@ mod guarded_clock;
 mod hybrid_clock;
 mod intent;
 mod merge;
+#[doc(hidden)]
+pub mod merkle_tree;
 mod outbox;
 mod receipts;
 mod register;

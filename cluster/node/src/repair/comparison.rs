@@ -16,7 +16,7 @@ use crate::coordinator::{Coordinator, refusal_by};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::ErrorCode;
-use crate::replica::merkle_tree::Tree;
+use crate::versioning::merkle_tree::Tree;
 use crate::replica::{Compared, Refusal};
 use crate::ring::PartitionId;
 use crate::wire::{
@@ -99,7 +99,7 @@ impl Coordinator {
                 }
                 Metrics::add(&self.metrics().repair_pages, 1);
                 let others = comparison.others.len() + comparison.silent.len();
-                comparison.pass.rows += tree.len() as u64;
+                comparison.pass.rows += tree.row_count() as u64;
                 comparison.pass.old_deletions += old_deletions;
                 comparison.pass.naive_bytes += (tree.bytes() * others) as u64;
                 return Ok((!range.until.is_empty()).then_some(range.until));
@@ -248,7 +248,7 @@ mod tests {
         // The second end is later, the third is outside the page, and the last replica has scanned the whole range.
         for (until, left) in [("c", 2), ("d", 2), ("a", 2), ("", 2), ("b", 1)] {
             shorten(&mut range, &mut tree, until.into());
-            assert_eq!(tree.len(), left, "after {until:?}");
+            assert_eq!(tree.row_count(), left, "after {until:?}");
         }
         assert_eq!(range.until, "b");
     }

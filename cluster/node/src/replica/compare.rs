@@ -13,7 +13,7 @@ use bytes::Bytes;
 use engine::ScanLimits;
 use engine::world::{Clock, World};
 
-use super::merkle_tree::{LEAVES_MAX, Missing, Tree, leaves_for};
+use crate::versioning::merkle_tree::{LEAVES_MAX, Missing, Tree, leaves_for};
 use super::{PREFIX_BYTES, Refusal, Replica, keys_of};
 use crate::metrics::Metrics;
 use crate::register::Ballot;

@@ -26,7 +26,6 @@ mod indexes;
 mod invariants;
 mod inventory;
 mod keys;
-pub(crate) mod merkle_tree;
 mod owner;
 mod promises;
 pub(crate) mod rebuild;

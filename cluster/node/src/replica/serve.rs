@@ -14,7 +14,7 @@ use smallvec::SmallVec;
 
 use super::admission::DEFERRAL;
 use super::digests::omit_known_row;
-use super::merkle_tree::Missing;
+use crate::versioning::merkle_tree::Missing;
 use super::{Origin, PAGE_BYTES, Refusal, Replica, ReplicaPage};
 use crate::message::{Claim, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::outcome::{Cause, Error, ErrorCode};

@@ -9,26 +9,26 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use engine::world::Limit;
+use stormglass_world::Limit;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use crate::versioning::{MalformedRow, Merged, ReadRow, merge};
+use super::{MalformedRow, Merged, ReadRow, merge};
 
 /// Target rows per leaf. It trades off the digests sent per differing leaf against the leaves sent per differing page.
 const ROWS_IN_LEAF: Limit<usize> = Limit::new("rows in a Merkle leaf", 32, 1);
 
 /// Most leaves that a tree may have.
-pub(crate) const LEAVES_MAX: u32 = 4_096;
+pub const LEAVES_MAX: u32 = 4_096;
 
 /// The leaf count for `rows` rows, a power of two.
-pub(crate) fn leaves_for(rows: usize) -> u32 {
+pub fn leaves_for(rows: usize) -> u32 {
     let leaves = (rows / ROWS_IN_LEAF.get()).clamp(1, LEAVES_MAX as usize / 2).next_power_of_two();
     leaves as u32
 }
 
 /// A Merkle tree and its rows.
 #[derive(Debug, Clone)]
-pub(crate) struct Tree {
+pub struct Tree {
     leaves: Vec<u64>,
     rows: BTreeMap<Bytes, Held>,
 }
@@ -42,16 +42,16 @@ struct Held {
 
 /// The differences between two replicas within some leaves.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Missing {
+pub struct Missing {
     /// Rows that the requester lacks.
-    pub(crate) rows: Vec<(Bytes, Bytes)>,
+    pub rows: Vec<(Bytes, Bytes)>,
     /// The positions of the requester's digests that this replica lacks.
-    pub(crate) lacks: Vec<u32>,
+    pub lacks: Vec<u32>,
 }
 
 impl Tree {
     /// Builds a tree from user keys and encoded rows.
-    pub(crate) fn new(rows: impl IntoIterator<Item = (Bytes, Bytes)>, leaves: u32) -> Self {
+    pub fn new(rows: impl IntoIterator<Item = (Bytes, Bytes)>, leaves: u32) -> Self {
         assert!(leaves.is_power_of_two() && leaves <= LEAVES_MAX, "{leaves} leaves");
         let mut tree = Self { leaves: vec![0; leaves as usize], rows: BTreeMap::new() };
         rows.into_iter().for_each(|(key, row)| tree.put(key, row));
@@ -71,28 +71,28 @@ impl Tree {
     }
 
     /// The root hash. Equal roots indicate equal rows.
-    pub(crate) fn root(&self) -> u64 {
+    pub fn root(&self) -> u64 {
         let bytes: Vec<u8> = self.leaves.iter().flat_map(|sum| sum.to_le_bytes()).collect();
         xxh3_64(&bytes)
     }
 
     /// The leaf sums, which are sent when the roots differ.
-    pub(crate) fn leaves(&self) -> &[u64] {
+    pub fn leaves(&self) -> &[u64] {
         &self.leaves
     }
 
     /// How many rows there are.
-    pub(crate) fn len(&self) -> usize {
+    pub fn row_count(&self) -> usize {
         self.rows.len()
     }
 
     /// The total size of the keys and rows.
-    pub(crate) fn bytes(&self) -> usize {
+    pub fn bytes(&self) -> usize {
         self.rows.iter().map(|(key, held)| key.len() + held.row.len()).sum()
     }
 
     /// Removes all rows from `until` on.
-    pub(crate) fn cut(&mut self, until: &[u8]) {
+    pub fn cut(&mut self, until: &[u8]) {
         for held in self.rows.split_off(until).into_values() {
             let sum = &mut self.leaves[held.leaf as usize];
             *sum = sum.wrapping_sub(held.digest);
@@ -100,18 +100,18 @@ impl Tree {
     }
 
     /// The leaves that differ from another replica's.
-    pub(crate) fn differing(&self, others: &[u64]) -> BTreeSet<u32> {
+    pub fn differing(&self, others: &[u64]) -> BTreeSet<u32> {
         let differs = |leaf: &u32| others.get(*leaf as usize) != self.leaves.get(*leaf as usize);
         (0..self.leaves.len() as u32).filter(differs).collect()
     }
 
     /// The rows in these leaves, in key order.
-    pub(crate) fn within(&self, leaves: &BTreeSet<u32>) -> impl Iterator<Item = (&Bytes, u64)> {
+    pub fn within(&self, leaves: &BTreeSet<u32>) -> impl Iterator<Item = (&Bytes, u64)> {
         self.rows.iter().filter(|(_, held)| leaves.contains(&held.leaf)).map(|(key, held)| (key, held.digest))
     }
 
     /// Compares these leaves with another replica's row digests. Returns up to `bytes_max` of differing rows; the first always fits.
-    pub(crate) fn missing(&self, leaves: &BTreeSet<u32>, digests: &[u64], bytes_max: usize) -> Missing {
+    pub fn missing(&self, leaves: &BTreeSet<u32>, digests: &[u64], bytes_max: usize) -> Missing {
         let theirs: BTreeSet<u64> = digests.iter().copied().collect();
         let mut own = BTreeSet::new();
         let (mut rows, mut bytes) = (Vec::new(), 0);
@@ -127,7 +127,7 @@ impl Tree {
     }
 
     /// Merges in another replica's row. Returns whether the tree changed.
-    pub(crate) fn take(&mut self, key: &Bytes, row: &Bytes) -> Result<bool, MalformedRow> {
+    pub fn take(&mut self, key: &Bytes, row: &Bytes) -> Result<bool, MalformedRow> {
         let incoming = ReadRow::decode(row.clone())?;
         let held = self.rows.get(key).map(|held| ReadRow::decode(held.row.clone())).transpose()?;
         match merge(held.as_ref(), &incoming, 0) {
@@ -139,7 +139,7 @@ impl Tree {
     }
 
     /// The row of a key.
-    pub(crate) fn row(&self, key: &[u8]) -> Option<&Bytes> {
+    pub fn row(&self, key: &[u8]) -> Option<&Bytes> {
         self.rows.get(key).map(|held| &held.row)
     }
 }
@@ -147,10 +147,10 @@ impl Tree {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use stormglass_world::NodeId;
 
     use super::*;
     use crate::versioning::{Row, Stamp};
-    use crate::world::NodeId;
 
     fn rows(count: usize) -> impl Strategy<Value = BTreeMap<Bytes, Bytes>> {
         let row = (0..40_u8, 1..4_u64).prop_map(|(key, time)| {
