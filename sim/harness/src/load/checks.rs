@@ -221,9 +221,11 @@ impl Subject<'_> {
         let during = healed + after_micros..self.duration_micros;
         twin.load.spikes.clear();
         let twin = (self.run_twin)(twin);
-        let control = Tally::of(twin.begun(&during)).into_control()?;
+        // Counting each request at its own start would lose the operations whose last one begins after the run.
+        let counts = |attempt: &&Attempt| during.contains(&attempt.operation_began_micros);
+        let control = Tally::of(twin.attempts.iter().filter(counts)).into_control()?;
         twin.check_room(&during)?;
-        let own = Tally::of(self.record.begun(&during));
+        let own = Tally::of(self.record.attempts.iter().filter(counts));
         let what = format!(
             "goodput stays low: {} operations succeed, against {} in the twin,",
             own.completed, control.completed

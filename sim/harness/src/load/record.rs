@@ -33,6 +33,8 @@ pub struct Attempt {
     pub ending: Ending,
     /// Whether a further request of the same operation follows, as the write of a read-modify-write does.
     pub is_continued: bool,
+    /// When the first request of that operation began.
+    pub operation_began_micros: u64,
 }
 
 /// An injected fault.

@@ -117,7 +117,13 @@ impl Call {
         };
         // A failed comparison cannot be told from a refusal.
         let counts = !matches!(self.operation.request, Request::Cas { .. });
-        counts.then_some(Attempt { during: self.invoked_micros..*micros, node: self.node, ending, is_continued: false })
+        counts.then_some(Attempt {
+            during: self.invoked_micros..*micros,
+            node: self.node,
+            ending,
+            is_continued: false,
+            operation_began_micros: self.invoked_micros,
+        })
     }
 
     /// The function's name in a history, and its argument.

@@ -53,16 +53,23 @@ pub(super) async fn finish(
             Outcome::Unknown { .. } => Ending::Unknown,
             _ => Ending::Refused,
         };
-        let mut start = operation.invoked_micros;
+        let operation_began_micros = operation.invoked_micros;
+        let mut start = operation_began_micros;
         let end = operation.completed_micros.unwrap_or(u64::MAX / 4);
         // An operation such as a read-modify-write sends its next request only if the last was served.
         let sent = arrivals.get(&client_id(operation.session)).map_or(&[][..], Vec::as_slice);
         let sent = sent[sent.partition_point(|micros| *micros < zero + start)..].iter().map(|micros| micros - zero);
         for next in sent.take_while(|micros| *micros < end).skip(1) {
-            attempts.push(Attempt { during: start..next, node, ending: Ending::Served, is_continued: true });
+            attempts.push(Attempt {
+                during: start..next,
+                node,
+                ending: Ending::Served,
+                is_continued: true,
+                operation_began_micros,
+            });
             start = next;
         }
-        attempts.push(Attempt { during: start..end, node, ending, is_continued: false });
+        attempts.push(Attempt { during: start..end, node, ending, is_continued: false, operation_began_micros });
     }
     metering.finish(attempts, injected.iter().filter_map(|fault| fault.episode.clone()).collect()).await
 }
