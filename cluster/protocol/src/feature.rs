@@ -152,6 +152,8 @@ features! {
     IndexKeyRanges = 5, "restricting an index query to some keys";
     /// A scan skips tombstones that it has compared before, if the replicas report the same digest of them.
     SkippedTombstones = 5, "skipping tombstones by their digest";
+    /// A replica can return cells without their values.
+    CellKeys = 5, "reading cells without their values";
 }
 
 impl Feature {

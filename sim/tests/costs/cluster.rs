@@ -93,9 +93,9 @@ impl Cluster {
     }
 
     /// With the family `f`.
-    pub(super) async fn create_wide(&mut self, name: &str) {
+    pub(super) async fn create_wide(&mut self, name: &str, family: Family) {
         let keyspace = Keyspace { replication: 3, ..Keyspace::default() };
-        let layout = Layout { families: BTreeMap::from([("f".into(), Family::default())]), splits: Vec::new() };
+        let layout = Layout { families: BTreeMap::from([("f".into(), family)]), splits: Vec::new() };
         self.change(Command::CreateKeyspaceOfKind { name: name.into(), keyspace, kind: Kind::Wide(layout) }).await;
     }
 

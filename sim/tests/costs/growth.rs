@@ -17,7 +17,7 @@ const REQUESTS: u64 = 64;
 
 /// Compares the costs at the scales 1 and 10. `reasons` has the counts that may grow.
 #[track_caller]
-fn assert_level<F>(cost: fn(Simulator, u64) -> F, reasons: &[(&[&str], &str)])
+pub(super) fn assert_level<F>(cost: fn(Simulator, u64) -> F, reasons: &[(&[&str], &str)])
 where
     F: Future<Output = Cost> + 'static,
 {

@@ -7,8 +7,10 @@
 //!   table        each request alone and among 64 clients, compared with `table.txt`
 //!   growth       one thing is multiplied by ten, and no cost grows without a stated reason
 //!   feeds        the round trips of a feed with many shards
+//!   cells        paging through a long column with a version limit
 //! ```
 
+mod cells;
 mod cluster;
 mod feeds;
 mod growth;

@@ -1,6 +1,7 @@
 //! The client's requests, on keys that exist and values of 100 bytes.
 //! Each takes a number, which selects its key.
 
+use cluster::cells::Family;
 use cluster::metadata::Conflict;
 use stormglass_client::cells::{Address, Rows, Selection};
 use stormglass_client::{Client, Item, Level, Patch, Start, Transaction};
@@ -75,7 +76,7 @@ pub(super) async fn prepare(cluster: &mut Cluster) {
     cluster.create("registers", Conflict::Linearizable).await;
     cluster.create_documents("documents").await;
     cluster.create_with_feed("orders").await;
-    cluster.create_wide("cells").await;
+    cluster.create_wide("cells", Family::default()).await;
     cluster.simulator.sleep_micros(2 * SECOND_MICROS).await;
     // The first transaction creates the keyspace of the records.
     cluster.run(1, 1, |client, number| Operation::Transaction.run(client, number)).await;

@@ -142,12 +142,6 @@ impl Layout {
         self.families.get(name).copied().unwrap_or_default()
     }
 
-    /// The version limit of the column that a key is in.
-    #[doc(hidden)]
-    pub fn versions_at(&self, key: &[u8]) -> Option<u32> {
-        self.family(super::Scopes::of(key).family_name(key)).versions
-    }
-
     /// Validates a key for a write. A deletion may name a family that this node does not know yet.
     #[doc(hidden)]
     pub fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), NotACell> {

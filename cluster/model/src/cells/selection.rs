@@ -12,6 +12,7 @@ use bytes::{BufMut, Bytes};
 use prost::Message as _;
 
 use super::key::{Scopes, behind, escape, prefix_of_column, prefix_of_family, prefix_of_row};
+use super::retention::Retention;
 
 /// Most columns that one request may name.
 const COLUMNS_MAX: usize = 1_000;
@@ -160,6 +161,20 @@ impl Selection {
             self.from = key
         }
         Self { newer, taken, ..self }
+    }
+
+    /// If this selection resumes a column with a version limit: that column from its start, through its last cell on this page.
+    #[doc(hidden)]
+    pub fn resumed_column(&self, retention: &Retention, page: &[(Bytes, Bytes)]) -> Option<Self> {
+        let column = Scopes::of(&self.from).column;
+        if column == 0 || column == self.from.len() || !retention.counts(&self.from) {
+            return None;
+        }
+        let from = self.from.slice(..column);
+        let (last, _) = page.iter().take_while(|(key, _)| key.starts_with(&from)).last()?;
+        let until = [last, &[0][..]].concat().into();
+        let limit = crate::limits::MAX_SCAN_ROWS as u32;
+        Some(Self { from, until, limit, latest: 0, newer: 0, taken: 0, ..self.clone() })
     }
 
     /// Whether the first key names a row. A paging token may point between two rows.

@@ -16,9 +16,9 @@ use crate::coordinator::{Coordinator, refusal_by};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::ErrorCode;
-use crate::versioning::merkle_tree::Tree;
 use crate::replica::{Compared, Refusal};
 use crate::ring::PartitionId;
+use crate::versioning::merkle_tree::Tree;
 use crate::wire::{
     RepairRange, ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaMissing, ReplicaRow, ReplicaSettle,
 };

@@ -18,11 +18,11 @@ use engine::{Direction, IterateOptions, ScanPage, Sequence};
 use super::keys::PREFIX_BYTES;
 use super::{PAGE_BYTES, Refusal, Replica, engine_key, keys_of};
 use crate::cells::{Picked, Picker, Reclaimer, Retention, Scopes, Selection};
-use crate::message::ReplicaReply;
+use crate::message::{CellsRequest, ReplicaReply};
 use crate::metrics::Metrics;
 use crate::ring::PartitionId;
-use crate::versioning::Stamp;
-use crate::wire::{CellsCost, ReplicaCells, ReplicaRow};
+use crate::versioning::{ReadRow, Row, Stamp};
+use crate::wire::{CellsCost, ReplicaRow};
 
 /// Cells to step over before seeking to the next selected one.
 const PASSED_MOST: u32 = 1;
@@ -32,6 +32,9 @@ const DELETIONS_MOST: Limit<usize> = Limit::new("tombstones in a page of cells",
 
 /// Consecutive non-matching cells after which a page ends.
 const IN_VAIN_MOST: u64 = 50_000;
+
+/// The bytes of values after which a page that omits them ends.
+const OMITTED_BYTES_MAX: Limit<usize> = Limit::new("bytes of values omitted from a page of cells", 64 << 20, 64);
 
 /// Maximum cells removed by retention in one batch.
 const REMOVED_AT_ONCE: usize = 4_000;
@@ -54,6 +57,8 @@ struct Page {
     rows_most: usize,
     taken: usize,
     bytes: usize,
+    /// `None` if the page has the values.
+    omitted_bytes: Option<usize>,
     complete_until: Option<Bytes>,
     cost: CellsCost,
 }
@@ -82,6 +87,21 @@ impl Page {
         }
     }
 
+    /// Adds a cell, with an empty value if values are omitted.
+    fn add_cell(&mut self, key: Bytes, read: ReadRow, is_taken: bool) {
+        let (Some(omitted_bytes), Some(value)) = (self.omitted_bytes, &read.row.value) else {
+            return self.add(key, read.stored, is_taken);
+        };
+        let omitted_bytes = omitted_bytes + value.len();
+        self.omitted_bytes = Some(omitted_bytes);
+        let row = Row { stamp: read.row.stamp, value: Some(Bytes::new()) };
+        // A slice would hold the whole block.
+        self.add(Bytes::copy_from_slice(&key), row.encode(), is_taken);
+        if omitted_bytes > OMITTED_BYTES_MAX.get() {
+            self.cut(Bytes::from([&key[..], &[0]].concat()));
+        }
+    }
+
     fn is_too_large(&self) -> bool {
         // One cell always fits.
         self.bytes > PAGE_BYTES && self.rows.range(self.from.clone()..).nth(1).is_some()
@@ -106,7 +126,8 @@ impl Replica {
     }
 
     /// Serves a coordinator's cell read.
-    pub(crate) async fn cells(&self, ask: ReplicaCells) -> Result<ReplicaReply, Refusal> {
+    pub(crate) async fn cells(&self, request: CellsRequest) -> Result<ReplicaReply, Refusal> {
+        let CellsRequest { read: ask, omits_values } = request;
         self.answers_reads()?;
         let selection = ask.selection.unwrap_or_default();
         selection.check().map_err(Refusal::definite)?;
@@ -120,8 +141,17 @@ impl Replica {
         let from = selection.from.clone();
         let limit = selection.limit as usize;
         let rows_most = limit + DELETIONS_MOST.get();
-        let mut page =
-            Page { from, rows: BTreeMap::new(), limit, rows_most, taken: 0, bytes: 0, complete_until: None, cost };
+        let mut page = Page {
+            from,
+            rows: BTreeMap::new(),
+            limit,
+            rows_most,
+            taken: 0,
+            bytes: 0,
+            omitted_bytes: omits_values.then_some(0),
+            complete_until: None,
+            cost,
+        };
         for partition in partitions {
             let mut picker = Picker::new(&selection, &layout, ask.now_micros, ask.whole);
             self.pick_from(partition, &selection, &mut picker, &mut page).await?;
@@ -177,7 +207,7 @@ impl Replica {
             let behind = [&key[..], &[0]].concat();
             let picked = picker.pick(&key, read.row.stamp, read.row.value.is_none());
             if picked != Picked::Passed {
-                page.add(key, read.stored, picked == Picked::Taken);
+                page.add_cell(key, read, picked == Picked::Taken);
                 in_vain = 0;
             }
             if let Some(next) = picker.skip() {
@@ -340,7 +370,17 @@ mod tests {
         let from = Bytes::new();
         let rows = BTreeMap::new();
         let rows_most = 2 + DELETIONS_MOST.usual();
-        let mut page = Page { from, rows, limit: 2, rows_most, taken: 0, bytes: 0, complete_until: None, cost };
+        let mut page = Page {
+            from,
+            rows,
+            limit: 2,
+            rows_most,
+            taken: 0,
+            bytes: 0,
+            omitted_bytes: None,
+            complete_until: None,
+            cost,
+        };
         for key in ["c", "f", "b", "a"] {
             page.add(Bytes::from(key), Bytes::from_static(b"row"), true);
         }

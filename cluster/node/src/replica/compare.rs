@@ -13,12 +13,12 @@ use bytes::Bytes;
 use engine::ScanLimits;
 use engine::world::{Clock, World};
 
-use crate::versioning::merkle_tree::{LEAVES_MAX, Missing, Tree, leaves_for};
 use super::{PREFIX_BYTES, Refusal, Replica, keys_of};
 use crate::metrics::Metrics;
 use crate::register::Ballot;
 use crate::replica_set::Request;
 use crate::ring::PartitionId;
+use crate::versioning::merkle_tree::{LEAVES_MAX, Missing, Tree, leaves_for};
 use crate::versioning::{ReadRow, Stamp};
 use crate::wire::{RepairRange, ReplicaCompared, ReplicaSettle};
 

@@ -14,11 +14,11 @@ use smallvec::SmallVec;
 
 use super::admission::DEFERRAL;
 use super::digests::omit_known_row;
-use crate::versioning::merkle_tree::Missing;
 use super::{Origin, PAGE_BYTES, Refusal, Replica, ReplicaPage};
 use crate::message::{Claim, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::register::{Refused, Vote};
+use crate::versioning::merkle_tree::Missing;
 use crate::versioning::{Readings, Stamp};
 use crate::wire::{
     ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaPut, ReplicaRow, ReplicaUpdate,

@@ -8,7 +8,9 @@
 
 use prost::Message as _;
 
-use crate::message::{EncodedReply, EncodedRequest, IndexRange, Message, ReplicaReply, ReplicaRequest, ScanRequest};
+use crate::message::{
+    CellsRequest, EncodedReply, EncodedRequest, IndexRange, Message, ReplicaReply, ReplicaRequest, ScanRequest,
+};
 use crate::outcome::Error;
 use crate::wire::compat::{self as wire, Body, ClientMetadata, FoundBy, ReplicaScan};
 use crate::wire::{Presence, ReplicaFill, Version};
@@ -49,7 +51,7 @@ fn replica_body(request: ReplicaRequest) -> Option<Body> {
             });
             Body::ReplicaScan(ReplicaScan { from, until, limit, is_probe: false, is_agreed: is_linearizable, found_by })
         }
-        ReplicaRequest::Cells(cells) => Body::ReplicaCells(cells),
+        ReplicaRequest::Cells(cells) => Body::ReplicaCells(Box::new(cells.read)),
         ReplicaRequest::Probe => Body::ReplicaScan(ReplicaScan { is_probe: true, limit: 1, ..Default::default() }),
         ReplicaRequest::Fill(fill) => Body::ReplicaFill(fill),
         ReplicaRequest::Inventory { from } => Body::ReplicaFill(ReplicaFill { partition: INVENTORY, from }),
@@ -87,7 +89,7 @@ pub(crate) fn from_body(body: Body) -> Message {
                 ..ScanRequest::default()
             })
         }
-        Body::ReplicaCells(cells) => ReplicaRequest::Cells(cells),
+        Body::ReplicaCells(read) => ReplicaRequest::Cells(Box::new(CellsRequest { read: *read, omits_values: false })),
         Body::ReplicaFill(ReplicaFill { partition: INVENTORY, from }) => ReplicaRequest::Inventory { from },
         Body::ReplicaFill(fill) => ReplicaRequest::Fill(fill),
         Body::ReplicaCompare(compare) => ReplicaRequest::Compare(compare),

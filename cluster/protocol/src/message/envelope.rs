@@ -115,6 +115,8 @@ struct Envelope {
     skipped_digest: Option<u64>,
     #[prost(bool, tag = "125")]
     has_known_row: bool,
+    #[prost(bool, tag = "126")]
+    omits_values: bool,
 }
 
 impl Message {
@@ -151,6 +153,7 @@ impl Message {
             reply_bytes_max,
             digests,
             is_descending: matches!(&self, Self::Replica(ReplicaRequest::Scan(scan)) if scan.order == Order::Descending),
+            omits_values: matches!(&self, Self::Replica(ReplicaRequest::Cells(cells)) if cells.omits_values),
             cause: Cause::to_wire(match &self {
                 Self::Reply(EncodedReply::Released(_, cause)) => *cause,
                 Self::ReplicaReply(reply) => reply.cause(),
@@ -273,6 +276,7 @@ impl Message {
                     index.keys = envelope.keys.map(|keys| *keys);
                 }
             }
+            Self::Replica(ReplicaRequest::Cells(cells)) => cells.omits_values = envelope.omits_values,
             Self::Reply(EncodedReply::Released(_, cause)) => *cause = Cause::from_wire(envelope.cause),
             Self::ReplicaReply(reply) => {
                 reply.set_cause(Cause::from_wire(envelope.cause));

@@ -19,7 +19,9 @@ use bytes::Bytes;
 
 pub use self::batch::BATCH_WRITES_MAX;
 pub use self::call::{Call, EncodedReply, EncodedRequest, Return};
-pub use self::replica::{Claim, Digests, IndexRange, Inquiry, KeyRange, ReplicaReply, ReplicaRequest, ScanRequest};
+pub use self::replica::{
+    CellsRequest, Claim, Digests, IndexRange, Inquiry, KeyRange, ReplicaReply, ReplicaRequest, ScanRequest,
+};
 use crate::ring::{DATA_KEYSPACE, Placement};
 use crate::wire::{
     Acknowledgements, GroupMessage, IdentityReply, Mark, MetadataAsk, MetadataReply, Responder, StateHash,

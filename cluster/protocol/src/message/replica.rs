@@ -28,7 +28,7 @@ pub enum ReplicaRequest {
     /// `rows`, `complete_until` and `undecided`.
     Scan(ScanRequest),
     /// `rows`, `complete_until` and `cells_cost`.
-    Cells(Box<ReplicaCells>),
+    Cells(Box<CellsRequest>),
     /// Asks whether the replica can serve reads and writes. `unguarded_micros`, or a refusal.
     Probe,
     /// `is_working` and `disk_micros`.
@@ -119,6 +119,14 @@ impl Claim {
     pub fn digest(&self, row: &[u8]) -> Digest {
         Digest::of(row, self.promise.map_or(0, |promise| promise.time))
     }
+}
+
+/// Reads a page of cells.
+#[derive(Debug, Clone, PartialEq)]
+pub struct CellsRequest {
+    pub read: ReplicaCells,
+    /// Whether the reply has an empty value in place of each cell's. Such rows must never be stored.
+    pub omits_values: bool,
 }
 
 /// Reads a page of rows from all partitions that the replica holds, including tombstones.

@@ -27,6 +27,15 @@ fn replica_requests_keep_their_released_frames() {
 }
 
 #[test]
+fn a_read_of_cells_without_values_arrives_as_one() {
+    for omits_values in [false, true] {
+        let request = CellsRequest { read: wire::ReplicaCells::default(), omits_values };
+        let message = Message::Replica(ReplicaRequest::Cells(Box::new(request)));
+        assert_eq!(Message::decode(message.clone().encode(Header::default())).unwrap().1, message);
+    }
+}
+
+#[test]
 fn replica_replies_keep_their_released_frames() {
     let reply = |reply, bytes: &[u8]| is_golden(Header::default(), Message::ReplicaReply(reply), bytes);
     let version = Some(wire::Version { time: 9, node: 0 });

@@ -76,6 +76,7 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "bytes of requests awaiting late replies",
     "bytes of results in the receipts of a row",
     "bytes of unconfirmed proposals in a partition",
+    "bytes of values omitted from a page of cells",
     "bytes salvaged in a batch of a range rebuild",
     "bytes worth reclaiming",
     "candidate tables of a cleanup compaction",

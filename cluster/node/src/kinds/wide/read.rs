@@ -9,11 +9,11 @@
 //! A cell or tombstone that too few replicas hold is re-read individually, which writes it back. A reverse read first finds the rows and
 //! then reads them forwards. If one row exceeds a page, its paging token points into that row.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_world::{AnyClusterWorld, Clock, Instant, Limit, World};
+use stormglass_world::{AnyClusterWorld, Clock, Instant, Limit, World, probe};
 
 use super::merge::{Answers, Behind, Merged, NodePage, decode_page, merge, stops};
 use crate::Feature;
@@ -21,7 +21,7 @@ use crate::cells::{Layout, Picked, Picker, Resume, Retention, Scopes, Selection}
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Through, Tried, join, wanted};
 use crate::limits::MAX_SCAN_ROWS;
-use crate::message::ReplicaRequest;
+use crate::message::{CellsRequest, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Level, Reported};
 use crate::replica::{Origin, PAGE_BYTES};
@@ -51,6 +51,8 @@ struct Terms {
     level: Level,
     deadline: Instant,
     now_micros: u64,
+    /// Whether only the keys of the cells are needed.
+    omits_values: bool,
 }
 
 /// The part of a selection that is read together.
@@ -112,24 +114,6 @@ fn next_row(key: &[u8], row: usize) -> Vec<u8> {
     next
 }
 
-/// The start of a column with a version limit, through the cells that a page has resumed it with.
-///
-/// A token counts the newer cells that an earlier quorum had. A replica with more of them may have reclaimed the next ones, so that
-/// evicted cells of a stale replica would take their place. Only a read from the column's start shows that.
-fn resumed_column(selection: &Selection, layout: &Layout, cells: &[(Bytes, Bytes)]) -> Option<Selection> {
-    let scopes = Scopes::of(&selection.from);
-    if selection.newer == 0 || scopes.column == 0 {
-        return None;
-    }
-    let versions = layout.versions_at(&selection.from)?;
-    let from = selection.from.slice(..scopes.column);
-    let (last, _) = cells.iter().take_while(|(key, _)| key.starts_with(&from)).last()?;
-    let until = [last, &[0][..]].concat().into();
-    // A full page would leave open whether more cells follow.
-    let limit = versions.saturating_add(1).min(MAX_SCAN_ROWS as u32);
-    Some(Selection { from, until, limit, latest: 0, newer: 0, taken: 0, ..selection.clone() })
-}
-
 /// Reads a page of cells for a client.
 pub(crate) async fn read_cells(context: &NodeContext, target: &Target, selection: &Selection) -> Outcome<CellsFound> {
     context.across_epochs(target, CellRead { context, selection }).await
@@ -162,7 +146,7 @@ impl Operation for CellRead<'_> {
         let mut newer_epoch = None;
         let now_micros = coordinator.time_of_most().micros;
         let reader = CellReader { coordinator, world, placement, node };
-        let terms = Terms { level, deadline, now_micros };
+        let terms = Terms { level, deadline, now_micros, omits_values: false };
         let result = reader.cells_in_epoch(self.selection.clone().ordered(), terms, &mut newer_epoch).await;
         tried(result, newer_epoch)
     }
@@ -227,17 +211,45 @@ impl CellReader<'_> {
         newer_epoch: &mut Option<u64>,
     ) -> Result<CellsFound, Error> {
         let mut found = self.forwards_from_token(section, layout, terms, newer_epoch).await?;
-        if let Some(selection) = resumed_column(&section.selection, &layout.layout, &found.cells) {
-            let until = selection.until.clone();
-            let partition = Some(self.placement.partition_of(&selection.from));
-            let column = Section { partition, selection, next: None };
-            let retained = Box::pin(self.forwards_from_token(&column, layout, terms, newer_epoch)).await?;
-            let known_until = retained.next.map_or(until, |next| next.key);
-            let is_retained = |key: &Bytes| retained.cells.binary_search_by(|(other, _)| other.cmp(key)).is_ok();
-            found.cells.retain(|(key, _)| *key >= known_until || is_retained(key));
-            add_costs(&mut found.costs, retained.costs);
+        if let Some(column) = section.selection.resumed_column(layout, &found.cells) {
+            Box::pin(self.remove_evicted(&mut found, column, layout, terms, newer_epoch)).await?;
         }
         Ok(found)
+    }
+
+    /// Keeps only those cells of a resumed column that a read from its start finds too.
+    ///
+    /// A token counts the newer cells that an earlier quorum had. A replica with more of them may have reclaimed the next ones, so
+    /// that evicted cells of a stale replica would take their place.
+    async fn remove_evicted(
+        &self,
+        found: &mut CellsFound,
+        column: Selection,
+        layout: &Retention,
+        terms: Terms,
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<(), Error> {
+        let terms = Terms { omits_values: self.placement.supports(Feature::CellKeys), ..terms };
+        let until = column.until.clone();
+        let partition = Some(self.placement.partition_of(&column.from));
+        let mut section = Section { partition, selection: column, next: None };
+        let mut evicted: BTreeSet<Bytes> =
+            found.cells.iter().map(|(key, _)| key.clone()).filter(|key| *key < until).collect();
+        loop {
+            let retained = self.forwards_from_token(&section, layout, terms, newer_epoch).await?;
+            for (key, _) in &retained.cells {
+                evicted.remove(key);
+            }
+            add_costs(&mut found.costs, retained.costs);
+            let Some(next) = retained.next.filter(|next| next.key < until) else { break };
+            section.selection = section.selection.after(next);
+        }
+        if !evicted.is_empty() {
+            probe("cells: a resumed column has evicted cells");
+            tracing::debug!("left {} cells out of a page, because newer ones have evicted them", evicted.len());
+            found.cells.retain(|(key, _)| !evicted.contains(key));
+        }
+        Ok(())
     }
 
     async fn forwards_from_token(
@@ -282,7 +294,9 @@ impl CellReader<'_> {
             }
             whole = true;
         };
-        self.bring_up_to_date(behind);
+        if !terms.omits_values {
+            self.bring_up_to_date(behind);
+        }
         let mut cells = Vec::with_capacity(merged.len());
         let mut has_vanished = false;
         let mut merged = merged.into_iter().peekable();
@@ -315,7 +329,7 @@ impl CellReader<'_> {
                 } else {
                     let value = row.and_then(|row| row.value);
                     has_vanished |= value.is_none();
-                    cells.extend(value.map(|value| (key, value)));
+                    cells.extend(value.map(|value| (key, if terms.omits_values { Bytes::new() } else { value })));
                 }
             }
         }
@@ -453,12 +467,13 @@ impl CellReader<'_> {
         };
         let is_asked = |node: &NodeId| terms.level != Level::LocalQuorum || self.placement.is_near(*node, self.node);
         let members: Vec<NodeId> = concerned.into_iter().filter(is_asked).collect();
-        let ask = ReplicaCells {
+        let read = ReplicaCells {
             selection: Some(section.selection.clone()),
             partition: section.partition.map(|partition| u32::from(partition.0)),
             now_micros: terms.now_micros,
             whole,
         };
+        let ask = CellsRequest { read, omits_values: terms.omits_values };
         let mut exchange = self.coordinator.exchanges().open();
         let mut allowance =
             self.coordinator.reserve(ReplicaRequest::Cells(Box::new(ask)), members.len(), terms.deadline).await?;
@@ -517,7 +532,8 @@ pub(crate) async fn read_local(coordinator: &Coordinator, selection: &Selection)
     let mut cells = Vec::new();
     let mut page = selection.clone();
     loop {
-        let ask = ReplicaCells { selection: Some(page.clone()), partition: None, now_micros, whole: false };
+        let read = ReplicaCells { selection: Some(page.clone()), partition: None, now_micros, whole: false };
+        let ask = CellsRequest { read, omits_values: false };
         let held = coordinator.replica().cells(ask).await.map_err(|refusal| refusal.reason)?;
         for ReplicaRow { key, row } in held.rows {
             let row = Row::decode(row).map_err(|error| error.to_string())?;
