@@ -190,6 +190,24 @@ fn one_node_grows_to_three_replicas_under_load_and_shrinks_again() {
 }
 
 #[test]
+fn no_step_follows_a_stopped_rebalance() {
+    let mut cluster = Cluster::new(3);
+    cluster.run(1, "cluster rebalance --stop");
+    cluster.add(4);
+    wait_until("n4 has joined", || cluster.ask(4, "get a").code == 0);
+    cluster.kill(4);
+    for _ in 0..quick_or_thorough(3, 30) {
+        cluster.run(1, "cluster rebalance --detach");
+        wait_until("a step begins", || cluster.run(1, "metadata get placement").contains("n4"));
+        cluster.run(1, "cluster rebalance --stop");
+        let history = cluster.run(1, "metadata history");
+        let position = |event| history.rfind(event).unwrap_or_else(|| panic!("{event}: {history}"));
+        let aborted = position("aborted the partition moves");
+        assert!(position("paused rebalancing") < aborted && position("started moving") < aborted, "{history}");
+    }
+}
+
+#[test]
 fn a_cluster_that_grows_rots_and_is_backed_up_during_a_drain_keeps_every_write() {
     let mut cluster = Cluster::new(1);
     let path = |name: &str| cluster.folder.path().join(name).display().to_string();

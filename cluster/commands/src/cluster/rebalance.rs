@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use engine::quantity::format_bytes;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::{HumanDuration, ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Balance, Command, Planned, Request, command};
@@ -49,11 +49,16 @@ pub(crate) async fn rebalance(rebalance: &Rebalance, json: bool) -> Result<ExitC
     let before = metadata.balance();
     if *pause || *stop {
         let paused = Balance { evenly: before.evenly && !stop, is_paused: true };
-        if *stop && metadata.placement().is_some_and(|placement| placement.is_moving()) {
-            client.metadata(&Request::Change(Command::GiveUpMoving), asked.timeout).await?;
+        let entry = commit(Command::Balance(paused), asked).await?;
+        // Only now, and whatever the placement shows: the leader may have proposed a step just before it applied the pause.
+        if *stop
+            && let Err(error) = commit(Command::GiveUpMoving, asked).await
+            && error.code() != ErrorCode::InvalidState
+        {
+            return Err(error);
         }
         let summary = if *stop { "stopped the rebalance, and paused data movement" } else { "paused data movement" };
-        return Ok(print_entry(summary, commit(Command::Balance(paused), asked).await?, json));
+        return Ok(print_entry(summary, entry, json));
     }
     let command = Command::Balance(Balance { evenly: true, is_paused: false });
     if *detach {
@@ -199,7 +204,7 @@ async fn show(
     }
     let partitions = planned.partitions;
     print(&format!(
-        "\n{copied} replicas would be copied, about {} in {rows} rows; {partitions} partitions would change owner",
+        "\n{copied} replicas would be copied, about {} in {rows} rows\n{partitions} partitions would change owner",
         format_bytes(bytes)
     ));
     print(&match seconds {
@@ -217,8 +222,7 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
     let is_shown = !json && std::io::stderr().is_terminal();
     let bar = if is_shown { ProgressBar::new(0) } else { ProgressBar::hidden() };
     bar.set_style(
-        ProgressStyle::with_template("{bar:24} {pos}/{len} replicas, {eta} left  {wide_msg}")
-            .expect("the template is valid"),
+        ProgressStyle::with_template("{bar:24} {pos}/{len} replicas{prefix}\n{msg}").expect("the template is valid"),
     );
     let mut most = 0;
     let mut last_left = usize::MAX;
@@ -246,6 +250,9 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
         }
         bar.set_length(most as u64);
         bar.set_position((most - left) as u64);
+        if left < most {
+            bar.set_prefix(format!(", about {} left", HumanDuration(bar.eta())));
+        }
         let has_progressed = left != last_left;
         if has_progressed {
             last_left = left;
