@@ -79,7 +79,7 @@ struct Wanted {
     /// Only cells before this time.
     #[arg(long, value_name = "TIME", value_parser = moment)]
     before: Option<u64>,
-    /// Maximum number of cells.
+    /// Maximum number of cells. A reverse scan finishes the row at which it reaches this.
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = count::<usize>)]
     limit: usize,
     /// Return all cells.

@@ -54,6 +54,17 @@ impl Counted {
         quorum.is_covered(&answered, required) && quorum.is_current(&answered, required)
     }
 
+    /// Whether a read may return a version that these nodes hold. Below a majority level, one holder is enough.
+    pub(super) fn is_held(&self, holds: impl Fn(NodeId) -> bool, required: usize) -> bool {
+        let quorum = self.quorum();
+        let by_disks = quorum.by_nodes(holds);
+        if required >= majority(quorum.size()) {
+            quorum.is_held(by_disks, required)
+        } else {
+            quorum.is_read(by_disks, 1)
+        }
+    }
+
     /// The error message for an operation that has enough serving replicas but is blocked by a partition transfer.
     pub(super) fn transfer_obstacle(&self) -> String {
         let pending: Vec<NodeId> = self.quorum().pending_sources().into_iter().collect();

@@ -120,16 +120,8 @@ impl ReadOperation {
         if required >= majority(replication) { majority(replication).max(replication - required + 1) } else { 1 }
     }
 
-    /// Whether the chosen version may be returned if these nodes hold it. Below a majority level, one holder is enough.
     fn is_held_by(&self, holds: impl Fn(NodeId) -> bool) -> bool {
-        let required = self.report.required;
-        let quorum = self.counted.quorum();
-        let by_disks = quorum.by_nodes(holds);
-        if required >= majority(quorum.size()) {
-            quorum.is_held(by_disks, required)
-        } else {
-            quorum.is_read(by_disks, 1)
-        }
+        self.counted.is_held(holds, self.report.required)
     }
 
     /// Whether a replica is known to hold the chosen version or a newer one. If the key is absent, any response qualifies.

@@ -40,6 +40,13 @@ impl Through<'_> {
         Error::not_applied(ErrorCode::Unavailable, reasons.join("; ")).with_cause(cause)
     }
 
+    /// Whether a version that these nodes hold may be returned without a write-back, by the rule of a single read.
+    pub(crate) fn is_held(self, partition: PartitionId, holds: impl Fn(NodeId) -> bool) -> bool {
+        let (_, required) = self.wanted(self.placement.replicas(partition));
+        let counted = Counted::of(self.placement, partition, self.level, self.node);
+        counted.is_ok_and(|counted| counted.is_held(holds, required))
+    }
+
     /// Whether enough replicas of a partition are among those that have sent a page.
     pub(crate) fn covers<P>(self, partition: PartitionId, pages: &BTreeMap<NodeId, P>) -> bool {
         let placement = self.placement;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use engine::world::Limit;
 
-use crate::cells::{Picked, Picker, Resume, Scopes};
+use crate::cells::{Address, Picked, Picker, Resume, Scopes};
 use crate::coordinator::{ReadOperation, Through, wanted};
 use crate::message::ReplicaReply;
 use crate::outcome::{Error, ErrorCode};
@@ -54,6 +54,18 @@ pub(super) enum Merged {
     Hides(Bytes, Stamp),
 }
 
+impl Merged {
+    /// Takes a cell as it was merged, without its value. Only the tombstone of a row, family or column is still read again, because
+    /// the cells that it hides do not count towards a version limit.
+    pub(super) fn assume_held(self) -> Option<Self> {
+        match self {
+            Self::Differs(key) => Some(Self::Agreed(key, Bytes::new())),
+            Self::Hides(key, _) if Address::of_key(&key).is_ok() => None,
+            other => Some(other),
+        }
+    }
+}
+
 pub(super) fn decode_page(reply: ReplicaReply) -> Result<NodePage, Error> {
     if let Some(refused) = reply.refused {
         return Err(refused);
@@ -83,8 +95,12 @@ impl Through<'_> {
         let newest = held().filter_map(|(_, row)| row).max_by_key(|(row, _)| row.stamp)?;
         let holds = |row: Option<&(Row, Bytes)>| row.is_some_and(|(row, _)| row.stamp == newest.0.stamp);
         let lack: Vec<NodeId> = held().filter(|(_, row)| !holds(*row)).map(|(node, _)| node).collect();
-        let holders = held().count() - lack.len();
-        Some((newest, !is_moving && holders >= ReadOperation::holders_required(replicas.len(), required), lack))
+        let is_held = if is_moving {
+            self.is_held(partition, |node| holds(pages.get(&node).and_then(|page| page.rows.get(key))))
+        } else {
+            held().count() - lack.len() >= ReadOperation::holders_required(replicas.len(), required)
+        };
+        Some((newest, is_held, lack))
     }
 }
 
@@ -173,7 +189,7 @@ pub(super) fn merge(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cells::{Address, Family, Layout, Retention, Rows, Selection};
+    use crate::cells::{Family, Layout, Retention, Rows, Selection};
 
     #[test]
     fn a_replica_stops_in_each_of_two_adjacent_columns_that_keep_one_version() {

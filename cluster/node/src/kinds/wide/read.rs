@@ -53,6 +53,8 @@ struct Terms {
     now_micros: u64,
     /// Whether only the keys of the cells are needed.
     omits_values: bool,
+    /// Whether cells that too few replicas hold are read again.
+    confirms: bool,
 }
 
 /// The part of a selection that is read together.
@@ -146,7 +148,7 @@ impl Operation for CellRead<'_> {
         let mut newer_epoch = None;
         let now_micros = coordinator.time_of_most().micros;
         let reader = CellReader { coordinator, world, placement, node };
-        let terms = Terms { level, deadline, now_micros, omits_values: false };
+        let terms = Terms { level, deadline, now_micros, omits_values: false, confirms: true };
         let result = reader.cells_in_epoch(self.selection.clone().ordered(), terms, &mut newer_epoch).await;
         tried(result, newer_epoch)
     }
@@ -230,26 +232,43 @@ impl CellReader<'_> {
         newer_epoch: &mut Option<u64>,
     ) -> Result<(), Error> {
         let terms = Terms { omits_values: self.placement.supports(Feature::CellKeys), ..terms };
-        let until = column.until.clone();
-        let partition = Some(self.placement.partition_of(&column.from));
-        let mut section = Section { partition, selection: column, next: None };
-        let mut evicted: BTreeSet<Bytes> =
-            found.cells.iter().map(|(key, _)| key.clone()).filter(|key| *key < until).collect();
-        loop {
-            let retained = self.forwards_from_token(&section, layout, terms, newer_epoch).await?;
-            for (key, _) in &retained.cells {
-                evicted.remove(key);
-            }
-            add_costs(&mut found.costs, retained.costs);
-            let Some(next) = retained.next.filter(|next| next.key < until) else { break };
-            section.selection = section.selection.after(next);
+        let unconfirmed = Terms { confirms: false, ..terms };
+        if self.evicted(found, column.clone(), layout, unconfirmed, newer_epoch).await?.is_empty() {
+            return Ok(());
         }
+        // The newer cells must be on enough replicas, or those that they evict could return for the next reader.
+        let evicted = self.evicted(found, column, layout, terms, newer_epoch).await?;
         if !evicted.is_empty() {
             probe("cells: a resumed column has evicted cells");
             tracing::debug!("left {} cells out of a page, because newer ones have evicted them", evicted.len());
             found.cells.retain(|(key, _)| !evicted.contains(key));
         }
         Ok(())
+    }
+
+    /// The keys of a page that are within `column`, and that a read of it does not find. Adds the cost of that read to the page.
+    async fn evicted(
+        &self,
+        found: &mut CellsFound,
+        column: Selection,
+        layout: &Retention,
+        terms: Terms,
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<BTreeSet<Bytes>, Error> {
+        let until = column.until.clone();
+        let partition = Some(self.placement.partition_of(&column.from));
+        let mut section = Section { partition, selection: column, next: None };
+        let keys = found.cells.iter().map(|(key, _)| key.clone());
+        let mut evicted: BTreeSet<Bytes> = keys.filter(|key| *key < until).collect();
+        loop {
+            let retained = self.forwards_from_token(&section, layout, terms, newer_epoch).await?;
+            for (key, _) in &retained.cells {
+                evicted.remove(key);
+            }
+            add_costs(&mut found.costs, retained.costs);
+            let Some(next) = retained.next.filter(|next| next.key < until) else { return Ok(evicted) };
+            section.selection = section.selection.after(next);
+        }
     }
 
     async fn forwards_from_token(
@@ -299,6 +318,7 @@ impl CellReader<'_> {
         }
         let mut cells = Vec::with_capacity(merged.len());
         let mut has_vanished = false;
+        let merged = if terms.confirms { merged } else { merged.into_iter().filter_map(Merged::assume_held).collect() };
         let mut merged = merged.into_iter().peekable();
         while merged.peek().is_some() {
             let several: Vec<Merged> = merged.by_ref().take(READ_AT_ONCE.get()).collect();

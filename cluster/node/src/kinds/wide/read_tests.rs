@@ -3,6 +3,7 @@
 use super::*;
 use crate::cells::{Address, Family, Rows};
 use crate::metadata::{Kind, partitioner_of};
+use crate::ring::Arrangement;
 use crate::versioning::Stamp;
 
 fn key(row: &str, timestamp: u64) -> Bytes {
@@ -53,6 +54,27 @@ fn latest(count: u32) -> Selection {
 fn what_only_one_of_two_holds_is_read_again() {
     let pages = [page(&[(9, 9, true), (8, 8, true)], None), page(&[(8, 8, true), (7, 7, true)], None)];
     assert_eq!(read(&latest(0), pages, 9), (vec!["9?".into(), "8".into(), "7?".into()], None, false));
+}
+
+#[test]
+fn a_cell_of_a_moving_partition_is_read_again_unless_both_replica_sets_hold_it() {
+    let members = [1, 2, 3, 4].map(NodeId);
+    let stable = Placement::new(1, &members, 3, 8).unwrap();
+    let partition = stable.partition_of(&key("r", 9));
+    let before = stable.replicas(partition).to_vec();
+    let receiver = members.into_iter().find(|node| !before.contains(node)).unwrap();
+    let placement =
+        stable.arranged(Arrangement { moving: [(partition, receiver)].into(), ..Arrangement::default() }).unwrap();
+    let (staying, leaving): (Vec<NodeId>, Vec<NodeId>) =
+        before.iter().partition(|node| placement.next_replicas(partition).contains(node));
+    let merged = |holders: [NodeId; 2]| {
+        let through = Through { placement: &placement, level: Level::Quorum, node: NodeId(1) };
+        let retention = Retention { layout: layout(None, &[]), history: Vec::new() };
+        let pages = holders.map(|node| (node, page(&[(9, 9, true)], None))).into();
+        merge(through, &pages, &BTreeMap::new(), Picker::new(&latest(0), &retention, 99, false), 9).cells
+    };
+    assert_eq!(merged([staying[0], staying[1]]), [Merged::Agreed(key("r", 9), "9".into())]);
+    assert_eq!(merged([staying[0], leaving[0]]), [Merged::Differs(key("r", 9))]);
 }
 
 #[test]
