@@ -36,6 +36,8 @@ pub(crate) struct Route {
     pub(crate) caller: (u64, u64),
     /// Empty for the default keyspace.
     pub(crate) keyspace: String,
+    /// The id that the keyspace had on the sending node.
+    pub(crate) keyspace_id: Option<u32>,
     /// In wire format.
     pub(crate) level: u32,
     pub(crate) timeout: Duration,
@@ -194,8 +196,7 @@ impl NodeContext {
         };
         let started = self.world.clock().now();
         if is_internal(&route.keyspace) {
-            let deadline = started + route.timeout.min(CREATION_WAIT_MAX);
-            self.wait_until(deadline, || group.keyspaces().get(&route.keyspace).is_some()).await?;
+            self.wait_for_internal(&route, started + route.timeout.min(CREATION_WAIT_MAX)).await?;
         }
         let (keyspace, kind) = group.keyspace(&route.keyspace, route.caller, route.timeout).await?;
         group.until_it_can_place(keyspace.id, self.world.clock(), route.timeout).await;
@@ -222,6 +223,18 @@ impl NodeContext {
             waited,
             model: Some(model),
         })
+    }
+
+    /// Waits until this node has created an internal keyspace. Fails at once if its id shows that it has been dropped or renamed.
+    async fn wait_for_internal(&self, route: &Route, deadline: Instant) -> Result<(), Error> {
+        let exists = || self.keyspaces().get(&route.keyspace).is_some();
+        let is_known = |id| self.keyspaces().name_of(id).is_some() || self.keyspaces().is_removed(id);
+        self.wait_until(deadline, || exists() || route.keyspace_id.is_some_and(is_known)).await?;
+        if exists() {
+            return Ok(());
+        }
+        let reason = "a feed or a unique index was removed while the request was under way; try again";
+        Err(Error::not_applied(ErrorCode::Unavailable, reason))
     }
 
     /// Waits until this node has applied the metadata of the epoch in which it serves.

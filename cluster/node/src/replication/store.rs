@@ -43,7 +43,14 @@ impl<'a> Store<'a> {
     pub(crate) async fn named(context: &'a NodeContext, name: &str, deadline: Option<Instant>) -> Result<Self, Error> {
         let timeout = time_left(context, deadline);
         let level = Level::Quorum.to_wire();
-        let route = Route { caller: (0, 0), keyspace: name.to_string(), level, timeout, access: Access::Write };
+        let route = Route {
+            caller: (0, 0),
+            keyspace: name.to_string(),
+            keyspace_id: None,
+            level,
+            timeout,
+            access: Access::Write,
+        };
         Ok(Self::of(context, context.resolve(route).await?, deadline))
     }
 

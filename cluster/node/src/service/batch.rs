@@ -101,7 +101,7 @@ impl Batches {
         };
         let caller = (call.client.0, call.request);
         let timeout = deadline.saturating_since(context.world.clock().now());
-        context.resolve(Route { caller, keyspace, level, timeout, access }).await?;
+        context.resolve(Route { caller, keyspace, keyspace_id: None, level, timeout, access }).await?;
         Ok((slot, deadline))
     }
 

@@ -114,7 +114,8 @@ impl DataService {
         if call.sender_epoch > self.context.cluster_and_epoch().1 {
             call.timeout = Box::pin(self.reach_sender_epoch(&call)).await?;
         }
-        let target = self.context.resolve(route(&call, keyspace, level, access)).await?;
+        let route = Route { keyspace_id: command.keyspace_id, ..route(&call, keyspace, level, access) };
+        let target = self.context.resolve(route).await?;
         if target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
         }
@@ -300,7 +301,7 @@ impl Handler<Box<ClientCells>> for DataService {
 }
 
 pub(super) fn route(call: &Call, keyspace: String, level: u32, access: Access) -> Route {
-    Route { caller: (call.client.0, call.request), keyspace, level, timeout: call.timeout, access }
+    Route { caller: (call.client.0, call.request), keyspace, keyspace_id: None, level, timeout: call.timeout, access }
 }
 
 pub(super) fn require(target: &Target, feature: Feature) -> Result<(), Error> {

@@ -221,7 +221,14 @@ impl Backfill {
         let resolve = || {
             let keyspace = name.to_string();
             let level = Level::OF_KEYSPACE;
-            self.context.resolve(Route { caller: (0, 0), keyspace, level, timeout: TIMEOUT, access: Access::Write })
+            self.context.resolve(Route {
+                caller: (0, 0),
+                keyspace,
+                keyspace_id: None,
+                level,
+                timeout: TIMEOUT,
+                access: Access::Write,
+            })
         };
         let from = progress.from.clone();
         let is_small = self.context.world.buggify().fires_one_in(2, "a migration looks at a few documents at a time");
