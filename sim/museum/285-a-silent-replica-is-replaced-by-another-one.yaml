@@ -15,14 +15,14 @@ edits:
       let (mut refused, mut is_silent) = (Vec::new(), false);
   - item: Coordinator::begin_update
     replace: |-
-      let Some(reply) = self.ask_one(node, &ReplicaRequest::Update(update), left).await else {
+      let Some(reply) = self.update_on(node, update, left).await else {
           self.last_replies.forget(node);
           let reason =
               format!("timed out waiting for {node}; read the key to find out whether the write was applied");
           return Err(Error::unknown(ErrorCode::Timeout, reason).into());
       };
     with: |-
-      let Some(reply) = self.ask_one(node, &ReplicaRequest::Update(update), left / 2).await else {
+      let Some(reply) = self.update_on(node, update, left / 2).await else {
           refused.push(format!("timed out waiting for {node}"));
           is_silent = true;
           continue;

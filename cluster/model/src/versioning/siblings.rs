@@ -136,10 +136,32 @@ impl Siblings {
         self.update(knowing, value, (actor, time))
     }
 
+    /// What the row of a replica shows about an update that was sent to it; `None` if later writes hide that.
+    pub fn shows_update(
+        &self,
+        knowing: &VersionVector,
+        value: Option<&Bytes>,
+        (node, time): (NodeId, u64),
+    ) -> Option<bool> {
+        // An update raises its actor's entry to its own time at least.
+        let mut actors = self.seen.0.iter().filter(|(actor, last)| actor.node == node && **last >= time).peekable();
+        if actors.peek().is_none() {
+            return Some(false);
+        }
+        let is_applied = match value {
+            Some(value) => actors.any(|(actor, _)| self.has_applied(knowing, value, (*actor, time))),
+            None => self.has_replaced(knowing),
+        };
+        is_applied.then_some(true)
+    }
+
     /// Whether this very update has been applied: its value has this dot, and its context has nothing left to replace.
     fn has_applied(&self, knowing: &VersionVector, value: &Bytes, dot: (Actor, u64)) -> bool {
-        self.values.get(&dot) == Some(value)
-            && knowing.0.iter().all(|(actor, time)| self.seen.covers((*actor, *time)))
+        self.values.get(&dot) == Some(value) && self.has_replaced(knowing)
+    }
+
+    fn has_replaced(&self, knowing: &VersionVector) -> bool {
+        knowing.0.iter().all(|(actor, time)| self.seen.covers((*actor, *time)))
             && !self.values.keys().any(|dot| knowing.covers(*dot))
     }
 
@@ -250,6 +272,22 @@ mod tests {
         let knowing = both.seen().clone();
         put(&mut both, &knowing, "milk tea rum", 3, 9);
         assert_eq!(texts(&both.merge(&one, 0).merge(&other, 0).merge(&first, 0)), ["milk tea rum"]);
+    }
+
+    #[test]
+    fn a_row_shows_an_update_until_it_is_replaced() {
+        let (mut row, nothing, milk) = (Siblings::default(), VersionVector::default(), Bytes::from("milk"));
+        let shows_milk = |row: &Siblings| row.shows_update(&nothing, Some(&milk), (NodeId(1), 5));
+        put(&mut row, &nothing, "tea", 1, 4);
+        put(&mut row, &nothing, "milk", 2, 5);
+        assert_eq!(shows_milk(&row), Some(false));
+        put(&mut row, &nothing, "milk", 1, 5);
+        assert_eq!(shows_milk(&row), Some(true));
+        let knowing = row.seen().clone();
+        assert_eq!(row.shows_update(&knowing, None, (NodeId(1), 6)), Some(false));
+        row.apply(&knowing, None, (actor(1), 6), 0).unwrap();
+        assert_eq!(row.shows_update(&knowing, None, (NodeId(1), 6)), Some(true));
+        assert_eq!(shows_milk(&row), None, "a repeat would bring it back");
     }
 
     #[test]

@@ -8,17 +8,26 @@
 //! After a timeout no other replica is tried: the first may have applied the write, and the value would appear twice. A client that
 //! later read and replaced one copy would see the other come back. For the same reason, an update is retried in a newer epoch only if it
 //! was certainly not applied, or on the same replica, which recognizes the retry.
+//!
+//! If an inquiry shows that the update or its reply was lost, the replica's row decides: it either has the update, or the update is sent
+//! again under its old number, which a replica executes only once.
+
+use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_world::{Clock, Instant, World};
+use stormglass_world::{Clock, Instant, Lane, World, probe};
 
-use super::{Coordinator, Level, NewWrite};
+use super::{Coordinator, Inquiries, Level, NewWrite};
 use crate::Feature;
-use crate::message::ReplicaRequest;
+use crate::message::{ReplicaReply, ReplicaRequest};
+use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
-use crate::versioning::Row;
-use crate::wire::ReplicaUpdate;
+use crate::versioning::{ReadRow, Row, VersionVector};
+use crate::wire::{ReplicaGet, ReplicaUpdate};
 use crate::world::NodeId;
+
+/// An update waits for this fraction of its timeout before the first inquiry.
+const SILENCES_IN_TIMEOUT: u32 = 8;
 
 /// Why a write was not begun.
 pub(crate) struct NotBegun {
@@ -52,7 +61,7 @@ impl Coordinator {
         value: Option<Bytes>,
         (knowing, time, pinned): (Bytes, u64, Option<NodeId>),
         level: Level,
-        timeout: std::time::Duration,
+        timeout: Duration,
     ) -> Result<NewWrite, NotBegun> {
         let started = self.world.clock().now();
         let (replicas, _) = self.replicas(&key, level)?;
@@ -69,7 +78,7 @@ impl Coordinator {
         for node in candidates {
             let update = ReplicaUpdate { key: key.clone(), knowing: knowing.clone(), value: value.clone(), time };
             let left = (started + timeout).saturating_since(self.world.clock().now());
-            let Some(reply) = self.ask_one(node, &ReplicaRequest::Update(update), left).await else {
+            let Some(reply) = self.update_on(node, update, left).await else {
                 self.last_replies.forget(node);
                 let reason =
                     format!("timed out waiting for {node}; read the key to find out whether the write was applied");
@@ -100,4 +109,79 @@ impl Coordinator {
         let reason = if refused.is_empty() { "no replica can be reached".to_string() } else { refused.join("; ") };
         Err(invalid.unwrap_or_else(|| Error::not_applied(ErrorCode::Unavailable, reason).with_cause(cause)).into())
     }
+
+    /// Sends an update to one replica, and waits for the reply; `None` on timeout.
+    async fn update_on(&self, node: NodeId, update: ReplicaUpdate, timeout: Duration) -> Option<ReplicaReply> {
+        let request = ReplicaRequest::Update(update.clone());
+        if node == self.node || !self.placement.supports(Feature::Inquiries) {
+            return self.ask_one(node, &request, timeout).await;
+        }
+        let clock = self.world.clock();
+        let began = clock.now();
+        let deadline = began + timeout;
+        let silence = timeout / SILENCES_IN_TIMEOUT;
+        let mut exchange = self.exchanges.open();
+        let mut inquiries = Inquiries::default();
+        let mut is_resent = false;
+        self.ask(&exchange, &[node], &request, deadline);
+        loop {
+            let check = clock.now() + self.inquiry_interval(silence, began);
+            tokio::select! {
+                biased;
+                (_, reply) = exchange.reply() => return Some(if is_resent { in_doubt_if_refused(reply) } else { reply }),
+                () = clock.sleep_until(deadline.min(check)) => {
+                    if check >= deadline {
+                        return None;
+                    }
+                    inquiries.ask(self, node, exchange.number(), Lane::Request);
+                    continue;
+                }
+                _ = inquiries.lost() => {}
+            }
+            let patience = silence.min(deadline.saturating_since(clock.now()));
+            match Box::pin(self.look_for_update(node, &update, patience)).await {
+                Some(Sought::Applied(row)) => {
+                    probe("siblings: a row replaces a lost reply");
+                    return Some(ReplicaReply { row: Some(row), ..ReplicaReply::default() });
+                }
+                Some(Sought::Missing) => {
+                    probe("siblings: a lost update is sent again");
+                    Metrics::add(&self.flow().counters.requests_resent, 1);
+                    is_resent = true;
+                    self.ask(&exchange, &[node], &request, deadline);
+                }
+                None => {}
+            }
+        }
+    }
+
+    /// Reads a replica's row to learn the outcome of an update; `None` if that leaves it open.
+    async fn look_for_update(&self, node: NodeId, update: &ReplicaUpdate, patience: Duration) -> Option<Sought> {
+        let get = ReplicaRequest::Get(ReplicaGet { key: update.key.clone() });
+        let reply = self.ask_one(node, &get, patience).await?;
+        if reply.refused.is_some() || reply.needed_bytes > 0 || reply.newer_epoch > self.placement.epoch() {
+            return None;
+        }
+        let Some(row) = reply.row else { return Some(Sought::Missing) };
+        let siblings = ReadRow::decode(row.clone()).ok()?.siblings?;
+        let knowing = VersionVector::decode(update.knowing.clone()).ok()?;
+        let is_applied = siblings.shows_update(&knowing, update.value.as_ref(), (node, update.time))?;
+        Some(if is_applied { Sought::Applied(row) } else { Sought::Missing })
+    }
+}
+
+/// A replica that restarts between two copies of an update may refuse one and apply the other, so no other replica may be asked.
+fn in_doubt_if_refused(reply: ReplicaReply) -> ReplicaReply {
+    if reply.row.is_some() {
+        return reply;
+    }
+    let reason = "the placement changed during the write; read the key to find out whether it was applied";
+    let failure = reply.refused.unwrap_or_else(|| Error::not_applied(ErrorCode::Unavailable, reason));
+    ReplicaReply { refused: Some(failure.unknown_if(true)), ..ReplicaReply::default() }
+}
+
+/// What a replica's row shows about an update.
+enum Sought {
+    Applied(Bytes),
+    Missing,
 }

@@ -341,6 +341,8 @@
 "scan: skipped tombstones have changed": 92
 "scan: tombstones are skipped by their digest": 164
 "scan: too many replicas refuse": 1265
+"siblings: a lost update is sent again": 200
+"siblings: a row replaces a lost reply": 100
 "slow nodes: a node is found to be slow": 2260
 "slow nodes: a node returns from an outage": 1086
 "slow nodes: a slow leader is deposed": 25
