@@ -212,20 +212,27 @@ impl Addresses {
         has_changed.then_some(&self.listened)
     }
 
+    /// Tries other addresses for the members: those in the configuration file, and this node's former one for the member whose
+    /// address it has taken.
+    fn guess(&mut self, local: &Local) {
+        let moved = self.moved(local);
+        for (node, member) in local.members.iter().filter(|(node, _)| **node != local.node) {
+            let listed = self.of_file.get(node).filter(|address| **address != member.address);
+            let swapped = moved.as_ref().filter(|(current, _)| *current == member.address).map(|(_, former)| former);
+            if let Some(address) = listed.or(swapped).filter(|_| !member.address.is_empty()) {
+                self.routes.offer(*node, (address, Source::File), &member.address, local.now());
+            }
+        }
+    }
+
     /// Announces a move of this node, and probes the members that may have moved.
     pub(super) fn tick(&mut self, local: &Local, contacts: &Contacts) {
         let now = local.now();
-        let Self { of_file, routes, .. } = self;
         let is_lost = contacts.is_lost(local);
         if is_lost {
-            for (node, address) in of_file.iter().filter(|(node, _)| **node != local.node) {
-                if let Some(member) = local.members.get(node)
-                    && !["", address].contains(&member.address.as_str())
-                {
-                    routes.offer(*node, (address, Source::File), &member.address, now);
-                }
-            }
+            self.guess(local);
         }
+        let routes = &mut self.routes;
         if routes.forget_guesses(|_| !is_lost) || routes.in_doubt().next().is_some() {
             routes.tick(now);
             self.reach_members(local);

@@ -22,7 +22,7 @@ const TRIAL: Duration = Duration::from_secs(10);
 /// Where a candidate address comes from, the least reliable first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
-    /// This node's configuration file.
+    /// This node's configuration file, or its own former address.
     File,
     /// A third member.
     Peer,
