@@ -120,10 +120,6 @@ impl ReadOperation {
         if required >= majority(replication) { majority(replication).max(replication - required + 1) } else { 1 }
     }
 
-    fn is_held_by(&self, holds: impl Fn(NodeId) -> bool) -> bool {
-        self.counted.is_held(holds, self.report.required)
-    }
-
     /// Whether a replica is known to hold the chosen version or a newer one. If the key is absent, any response qualifies.
     fn holds(&self, node: NodeId) -> bool {
         let covers_newest = |held: &Option<Held>| match (&self.newest, held) {
@@ -217,7 +213,7 @@ impl ReadOperation {
             return None;
         }
         self.not_stored.insert(from);
-        if self.is_held_by(|node| !self.not_stored.contains(&node)) {
+        if self.counted.is_held(|node| !self.not_stored.contains(&node), self.report.required) {
             return None;
         }
         self.phase = Phase::Decided;
@@ -228,7 +224,7 @@ impl ReadOperation {
     }
 
     fn confirmed(&mut self) -> Option<ReadStep> {
-        if !self.is_held_by(|node| self.holds(node)) {
+        if !self.counted.is_held(|node| self.holds(node), self.report.required) {
             return None;
         }
         self.phase = Phase::Decided;

@@ -9,7 +9,7 @@
 //!           ReplicaHeal    rows 4 and 17       ─▶ n3   stored
 //! ```
 //!
-//! Each page has a Merkle tree (`versioning::merkle_tree`): rows, leaves that each sum the digests of about thirty rows, and a root. Very recent rows are
+//! Each page has a Merkle tree (`merkle_tree.rs`): rows, leaves that each sum the digests of about thirty rows, and a root. Very recent rows are
 //! excluded because they may still be in flight. A page is repeated until a round stores nothing, so rows lost during repair are found
 //! in the same pass. All steps are idempotent.
 //!

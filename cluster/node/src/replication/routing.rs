@@ -211,7 +211,11 @@ impl Routed<'_> {
     }
 
     /// `None` to keep waiting.
-    fn on_reply(&mut self, node: NodeId, attempt: usize, completed: Reported<RegisterReply>) -> Option<Next> {
+    fn on_reply(&mut self, node: NodeId, attempt: usize, mut completed: Reported<RegisterReply>) -> Option<Next> {
+        if let Some(report) = &mut completed.report {
+            // The proposer has counted only its own attempt.
+            report.took_micros += self.attempts[attempt].1.saturating_since(self.started).as_micros() as u64;
+        }
         let is_latest = attempt + 1 == self.attempts.len();
         let is_read = self.id.is_none();
         let failure = match &completed.result {
