@@ -59,7 +59,7 @@ async fn indexes(simulator: &Simulator, cluster: &Cluster) -> Vec<String> {
     wrong
 }
 
-/// Such a block waits for `scrub --accept-loss`, and an index that left out its rows would give wrong results.
+/// Such a block waits for `scrub --accept-loss`, because an index or a backfill that left out its rows would give wrong results.
 async fn has_corrupt_only_copy(cluster: &Cluster, node: NodeId) -> bool {
     let is_only_copy = cluster.may_lose_disks && cluster.placement().replication() == 1;
     let Some(serving) = cluster.member(node).serving().filter(|_| is_only_copy) else { return false };
@@ -89,7 +89,14 @@ async fn misshaped(simulator: &Simulator, cluster: &Cluster, keys: u32) -> BTree
         }
         // The workload ended before the migration began.
         Ok(None) => return BTreeMap::new(),
-        Err(told) => return [("the cluster".to_string(), told)].into(),
+        Err(told) => {
+            for node in cluster.nodes() {
+                if has_corrupt_only_copy(cluster, node).await {
+                    return BTreeMap::new();
+                }
+            }
+            return [("the cluster".to_string(), told)].into();
+        }
     };
     let mut wrong = BTreeMap::new();
     for key in (0..keys).map(key_name) {
