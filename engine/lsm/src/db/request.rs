@@ -1,6 +1,7 @@
 //! What the committer is asked to do, and how queued requests form units of work.
 //!
-//! Consecutive writes form a group. Any other request is served alone, and keeps its place in the order.
+//! Consecutive writes form a group. Queued syncs become one, behind the writes between them. Any other request is served alone, and keeps
+//! its place in the order.
 
 #![expect(clippy::large_enum_variant, reason = "nearly every request is a write, which a box would cost an allocation")]
 
@@ -18,6 +19,8 @@ pub(super) enum Request {
     Write(WriteRequest),
     /// Make everything durable.
     Sync(oneshot::Sender<Result<(), Error>>),
+    /// Several `Sync`s. It lets no further write pass.
+    SharedSync(Vec<oneshot::Sender<Result<(), Error>>>),
     /// The interval of `Durability::Interval` has passed.
     SyncDue,
     /// Freeze the active memtable so that it is flushed.
@@ -43,6 +46,9 @@ pub(super) enum Work {
 
 /// Takes the next unit of work: consecutive writes up to the group size limit, or one other request.
 pub(super) fn take(requests: &mut VecDeque<Request>, group_bytes_max: usize) -> Option<Work> {
+    if matches!(requests.front()?, Request::Sync(_)) {
+        share_syncs(requests);
+    }
     if !matches!(requests.front()?, Request::Write(_)) {
         return requests.pop_front().map(Work::Other);
     }
@@ -62,4 +68,54 @@ pub(super) fn take(requests: &mut VecDeque<Request>, group_bytes_max: usize) -> 
         }
     }
     Some(Work::Group(group))
+}
+
+/// Replaces the syncs before the next freeze or close with one, at the place of the last. Otherwise each would take a turn on the disk.
+fn share_syncs(requests: &mut VecDeque<Request>) {
+    let may_pass = |request: &&Request| matches!(request, Request::Write(_) | Request::Sync(_) | Request::SyncDue);
+    let passable = requests.iter().take_while(may_pass).count();
+    let last = requests.range(..passable).rposition(|request| matches!(request, Request::Sync(_)));
+    let Some(last) = last.filter(|last| *last > 0) else { return };
+    let mut later = requests.split_off(last + 1);
+    let mut replies = Vec::new();
+    for request in std::mem::take(requests) {
+        match request {
+            Request::Sync(reply) => replies.push(reply),
+            other => requests.push_back(other),
+        }
+    }
+    requests.push_back(Request::SharedSync(replies));
+    requests.append(&mut later);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The units of work for a queue of writes (`w`), syncs (`s`) and freezes (`f`).
+    fn units(queue: &str) -> Vec<String> {
+        let request = |kind| match kind {
+            'w' => {
+                let reply = oneshot::channel().0;
+                Request::Write(WriteRequest { batch: Batch::new(), encoded_bytes: 1, reply, _permit: None })
+            }
+            's' => Request::Sync(oneshot::channel().0),
+            _ => Request::Freeze(oneshot::channel().0),
+        };
+        let mut requests = queue.chars().map(request).collect();
+        let name = |work| match work {
+            Work::Group(group) => "w".repeat(group.len()),
+            Work::Other(Request::Sync(_)) => "s".to_string(),
+            Work::Other(Request::SharedSync(replies)) => "s".repeat(replies.len()),
+            Work::Other(_) => "f".to_string(),
+        };
+        std::iter::from_fn(|| take(&mut requests, 100)).map(name).collect()
+    }
+
+    #[test]
+    fn queued_syncs_share_one_that_follows_all_their_writes() {
+        assert_eq!(units("swswsw"), ["ww", "sss", "w"]);
+        assert_eq!(units("sw"), ["s", "w"]);
+        assert_eq!(units("swsfsws"), ["w", "ss", "f", "w", "ss"]);
+    }
 }

@@ -189,6 +189,7 @@ fn turn_away(core: &Core, request: Request) {
     match request {
         Request::Write(request) => drop(request.reply.send(Err(refusal))),
         Request::Sync(reply) | Request::Freeze(reply) => drop(reply.send(Err(refusal))),
+        Request::SharedSync(replies) => replies.into_iter().for_each(|reply| drop(reply.send(Err(refusal.clone())))),
         Request::SyncDue => {}
         Request::Close(reply) => {
             core.closed.store(true, Ordering::Release);
@@ -227,6 +228,10 @@ impl Committer {
             Request::Sync(reply) => {
                 let synced = self.sync(core).await;
                 let _ = reply.send(synced);
+            }
+            Request::SharedSync(replies) => {
+                let synced = self.sync(core).await;
+                replies.into_iter().for_each(|reply| drop(reply.send(synced.clone())));
             }
             Request::SyncDue => {
                 self.is_sync_due = false;
