@@ -189,7 +189,7 @@ fn the_report_of_a_short_campaign_fails_on_the_probes_that_it_never_hit() {
     let out = scratch.path().to_str().unwrap();
     storm(&["fuzz", "swarm", "--seeds", "1..4", "--out", out], 0);
     let printed = storm(&["report", "campaign", out, "--check-probes"], 1).stdout;
-    assert!(printed.contains("command: AddReplacement") && !printed.contains("request: Put\n"), "{printed}");
+    assert!(printed.contains("command: AddNodeInZone") && !printed.contains("request: Put\n"), "{printed}");
 }
 
 /// Seeds that are multiples of 31 are large worlds, whose runs take CPU seconds.
