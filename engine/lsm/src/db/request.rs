@@ -46,9 +46,6 @@ pub(super) enum Work {
 
 /// Takes the next unit of work: consecutive writes up to the group size limit, or one other request.
 pub(super) fn take(requests: &mut VecDeque<Request>, group_bytes_max: usize) -> Option<Work> {
-    if matches!(requests.front()?, Request::Sync(_)) {
-        share_syncs(requests);
-    }
     if !matches!(requests.front()?, Request::Write(_)) {
         return requests.pop_front().map(Work::Other);
     }
@@ -70,8 +67,12 @@ pub(super) fn take(requests: &mut VecDeque<Request>, group_bytes_max: usize) -> 
     Some(Work::Group(group))
 }
 
-/// Replaces the syncs before the next freeze or close with one, at the place of the last. Otherwise each would take a turn on the disk.
-fn share_syncs(requests: &mut VecDeque<Request>) {
+/// If a sync is next, replaces those before the next freeze or close with one, at the place of the last. Otherwise each would take a
+/// turn on the disk.
+pub(super) fn share_syncs(requests: &mut VecDeque<Request>) {
+    if !matches!(requests.front(), Some(Request::Sync(_))) {
+        return;
+    }
     let may_pass = |request: &&Request| matches!(request, Request::Write(_) | Request::Sync(_) | Request::SyncDue);
     let passable = requests.iter().take_while(may_pass).count();
     let last = requests.range(..passable).rposition(|request| matches!(request, Request::Sync(_)));
@@ -109,7 +110,11 @@ mod tests {
             Work::Other(Request::SharedSync(replies)) => "s".repeat(replies.len()),
             Work::Other(_) => "f".to_string(),
         };
-        std::iter::from_fn(|| take(&mut requests, 100)).map(name).collect()
+        let next = || {
+            share_syncs(&mut requests);
+            take(&mut requests, 100)
+        };
+        std::iter::from_fn(next).map(name).collect()
     }
 
     #[test]

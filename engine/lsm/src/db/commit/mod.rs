@@ -152,6 +152,10 @@ async fn drive(core: &Arc<Core>, mut committer: Box<Committer>) {
         let work = {
             let alone = core.world.buggify().fires("a commit takes one write though more may wait");
             let mut queue = core.queue();
+            // With `Always`, a sync finds nothing to do, and need not wait for later writes.
+            if core.options.durability != Durability::Always {
+                request::share_syncs(&mut queue.requests);
+            }
             match request::take(&mut queue.requests, if alone { 1 } else { core.options.group_bytes_max }) {
                 Some(work) => work,
                 None => {
