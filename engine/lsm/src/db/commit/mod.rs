@@ -15,19 +15,21 @@
 //! reads continue. Precondition failures are reported only once the group they were evaluated against is committed, and need no
 //! sync of their own. If a commit panics, the committer is lost and all queued and later requests are rejected (`watch`).
 
+mod give_way;
 mod lone;
 mod preconditions;
 
 use std::collections::VecDeque;
-use std::future::{Future, poll_fn};
+use std::future::Future;
 use std::mem;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Waker};
 
 use smallvec::SmallVec;
 use tokio::sync::oneshot;
 
+use self::give_way::give_way;
 use super::batch::Batch;
 use super::core::{Core, Frozen};
 use super::group::{Admission, StateBefore, admit};
@@ -200,19 +202,6 @@ fn turn_away(core: &Core, request: Request) {
             drop(reply.send(Err(refusal)));
         }
     }
-}
-
-/// Yields once.
-async fn give_way() {
-    let mut is_given = false;
-    poll_fn(|context| {
-        if std::mem::replace(&mut is_given, true) {
-            return Poll::Ready(());
-        }
-        context.waker().wake_by_ref();
-        Poll::Pending
-    })
-    .await;
 }
 
 impl Committer {
