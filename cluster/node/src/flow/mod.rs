@@ -23,8 +23,9 @@ pub(crate) use self::backlog::Backlogs;
 pub(crate) use self::budgets::{Budgets, REQUEST_MEMORY_MAX, ReadBudget};
 pub(crate) use self::counters::Counters;
 pub(crate) use self::gate::{Gate, Work};
-pub(crate) use self::slow_nodes::{LEADER_HANDICAP, SLOW_MIN, SlowNodes, Survey};
+pub(crate) use self::slow_nodes::{LEADER_HANDICAP, SlowNodes};
 pub(crate) use self::working::{InProgress, Working};
+pub(crate) use crate::rpc::survey::{SLOW_MIN, Survey};
 pub(crate) use crate::rpc::window::Ending;
 
 /// The state that all keyspaces and epochs of a node share.

@@ -20,6 +20,8 @@ mod recent;
 mod request_numbers;
 mod slots;
 #[doc(hidden)]
+pub mod survey;
+#[doc(hidden)]
 pub mod window;
 
 pub use duplicates::{Duplicates, WINDOW as DUPLICATES_WINDOW};
