@@ -1,7 +1,7 @@
 //! What the committer is asked to do, and how queued requests form units of work.
 //!
-//! Consecutive writes form a group. Queued syncs become one, behind the writes between them. Any other request is served alone, and keeps
-//! its place in the order.
+//! Consecutive writes form a group. Any other request is served alone, and keeps its place in the order, except that one sync serves
+//! all that are queued.
 
 #![expect(clippy::large_enum_variant, reason = "nearly every request is a write, which a box would cost an allocation")]
 
@@ -17,10 +17,8 @@ use crate::format::Sequence;
 pub(super) enum Request {
     /// Commit a batch.
     Write(WriteRequest),
-    /// Make everything durable.
+    /// Make every acknowledged write durable.
     Sync(oneshot::Sender<Result<(), Error>>),
-    /// Several `Sync`s. It lets no further write pass.
-    SharedSync(Vec<oneshot::Sender<Result<(), Error>>>),
     /// The interval of `Durability::Interval` has passed.
     SyncDue,
     /// Freeze the active memtable so that it is flushed.
@@ -67,60 +65,35 @@ pub(super) fn take(requests: &mut VecDeque<Request>, group_bytes_max: usize) -> 
     Some(Work::Group(group))
 }
 
-/// If a sync is next, replaces those before the next freeze or close with one, at the place of the last. Otherwise each would take a
-/// turn on the disk.
-pub(super) fn share_syncs(requests: &mut VecDeque<Request>) {
-    if !matches!(requests.front(), Some(Request::Sync(_))) {
-        return;
-    }
-    let may_pass = |request: &&Request| matches!(request, Request::Write(_) | Request::Sync(_) | Request::SyncDue);
-    let passable = requests.iter().take_while(may_pass).count();
-    let last = requests.range(..passable).rposition(|request| matches!(request, Request::Sync(_)));
-    let Some(last) = last.filter(|last| *last > 0) else { return };
-    let mut later = requests.split_off(last + 1);
+/// Takes the queued syncs, once a sync has succeeded. It covered every write that was acknowledged before them, because the writes
+/// between them are still waiting.
+pub(super) fn take_syncs(requests: &mut VecDeque<Request>) -> Vec<oneshot::Sender<Result<(), Error>>> {
     let mut replies = Vec::new();
-    for request in std::mem::take(requests) {
-        match request {
-            Request::Sync(reply) => replies.push(reply),
-            other => requests.push_back(other),
+    for _ in 0..requests.len() {
+        match requests.pop_front() {
+            Some(Request::Sync(reply)) => replies.push(reply),
+            Some(other) => requests.push_back(other),
+            None => break,
         }
     }
-    requests.push_back(Request::SharedSync(replies));
-    requests.append(&mut later);
+    replies
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// The units of work for a queue of writes (`w`), syncs (`s`) and freezes (`f`).
-    fn units(queue: &str) -> Vec<String> {
-        let request = |kind| match kind {
-            'w' => {
-                let reply = oneshot::channel().0;
-                Request::Write(WriteRequest { batch: Batch::new(), encoded_bytes: 1, reply, _permit: None })
-            }
-            's' => Request::Sync(oneshot::channel().0),
-            _ => Request::Freeze(oneshot::channel().0),
-        };
-        let mut requests = queue.chars().map(request).collect();
-        let name = |work| match work {
-            Work::Group(group) => "w".repeat(group.len()),
-            Work::Other(Request::Sync(_)) => "s".to_string(),
-            Work::Other(Request::SharedSync(replies)) => "s".repeat(replies.len()),
-            Work::Other(_) => "f".to_string(),
-        };
-        let next = || {
-            share_syncs(&mut requests);
-            take(&mut requests, 100)
-        };
-        std::iter::from_fn(next).map(name).collect()
-    }
-
     #[test]
-    fn queued_syncs_share_one_that_follows_all_their_writes() {
-        assert_eq!(units("swswsw"), ["ww", "sss", "w"]);
-        assert_eq!(units("sw"), ["s", "w"]);
-        assert_eq!(units("swsfsws"), ["w", "ss", "f", "w", "ss"]);
+    fn the_writes_between_queued_syncs_form_one_group() {
+        let write = || {
+            let reply = oneshot::channel().0;
+            Request::Write(WriteRequest { batch: Batch::new(), encoded_bytes: 1, reply, _permit: None })
+        };
+        let sync = || Request::Sync(oneshot::channel().0);
+        let mut requests = [write(), sync(), write(), Request::Freeze(oneshot::channel().0), sync()].into();
+        assert_eq!(take_syncs(&mut requests).len(), 2);
+        assert!(matches!(take(&mut requests, 100), Some(Work::Group(group)) if group.len() == 2));
+        assert!(matches!(take(&mut requests, 100), Some(Work::Other(Request::Freeze(_)))));
+        assert!(requests.is_empty());
     }
 }

@@ -154,10 +154,6 @@ async fn drive(core: &Arc<Core>, mut committer: Box<Committer>) {
         let work = {
             let alone = core.world.buggify().fires("a commit takes one write though more may wait");
             let mut queue = core.queue();
-            // With `Always`, a sync finds nothing to do, and need not wait for later writes.
-            if core.options.durability != Durability::Always {
-                request::share_syncs(&mut queue.requests);
-            }
             match request::take(&mut queue.requests, if alone { 1 } else { core.options.group_bytes_max }) {
                 Some(work) => work,
                 None => {
@@ -195,7 +191,6 @@ fn turn_away(core: &Core, request: Request) {
     match request {
         Request::Write(request) => drop(request.reply.send(Err(refusal))),
         Request::Sync(reply) | Request::Freeze(reply) => drop(reply.send(Err(refusal))),
-        Request::SharedSync(replies) => replies.into_iter().for_each(|reply| drop(reply.send(Err(refusal.clone())))),
         Request::SyncDue => {}
         Request::Close(reply) => {
             core.closed.store(true, Ordering::Release);
@@ -221,10 +216,6 @@ impl Committer {
             Request::Sync(reply) => {
                 let synced = self.sync(core).await;
                 let _ = reply.send(synced);
-            }
-            Request::SharedSync(replies) => {
-                let synced = self.sync(core).await;
-                replies.into_iter().for_each(|reply| drop(reply.send(synced.clone())));
             }
             Request::SyncDue => {
                 self.is_sync_due = false;
@@ -491,7 +482,16 @@ impl Committer {
         }
         let synced = timed_sync(core, self.writer.sync()).await;
         self.report(core);
-        synced.map(|()| self.promise(core)).map_err(|cause| Error::CommitFailed { cause: core.poison(cause) })
+        synced.map_err(|cause| Error::CommitFailed { cause: core.poison(cause) })?;
+        self.promise(core);
+        // With `Always`, a sync finds nothing to do, so there is no turn on the disk to save.
+        if core.options.durability != Durability::Always {
+            let covered = request::take_syncs(&mut core.queue().requests);
+            for reply in covered {
+                let _ = reply.send(Ok(()));
+            }
+        }
+        Ok(())
     }
 
     /// Tells the shadow that everything published is durable.
