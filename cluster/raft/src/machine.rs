@@ -224,14 +224,7 @@ impl Machine {
             self.tick_leader();
             return self.finish();
         }
-        if self.patience_ticks == 0 {
-            let least = self.settings.election_ticks;
-            self.patience_ticks = least + rng.below(u64::from(least)) as u32;
-        }
-        self.idle_ticks += 1;
-        if self.idle_ticks >= self.patience_ticks {
-            self.pre_campaign();
-        }
+        self.tick_election(rng);
         self.finish()
     }
 

@@ -7,10 +7,13 @@
 //!   n1 ─ vote, term 5 ─▶ n2, n3        one vote per term, durable before it is sent
 //!   n1 ◀─ yes ─ n3                     two of three: leader of term 5
 //! ```
+//!
+//! A failed election would cost another whole timeout. So requests are repeated until they are answered, a split vote is retried soon,
+//! and a node that rejects a shorter log campaigns itself.
 
 use std::collections::BTreeMap;
 
-use stormglass_world::{NodeId, probe};
+use stormglass_world::{NodeId, Rng, probe};
 
 use super::outputs::HardState;
 use super::{Leadership, Machine, Role, Successor};
@@ -20,7 +23,28 @@ use crate::message::MessageBody;
 /// How long a successor with a shorter log has to win anyway.
 const SUCCESSOR_TICKS: u32 = 2;
 
+/// The interval between two requests to a voter that has not responded.
+const REPEAT_TICKS: u32 = 2;
+
+/// The mean of a rejected candidate's random wait.
+const SPLIT_TICKS: u64 = 4;
+
 impl Machine {
+    /// The tick of any node but the leader.
+    pub(super) fn tick_election(&mut self, rng: &mut Rng) {
+        if self.patience_ticks == 0 {
+            let least = self.settings.election_ticks;
+            self.patience_ticks = least + rng.below(u64::from(least)) as u32;
+        }
+        self.idle_ticks += 1;
+        let is_rejected = matches!(&self.role, Role::Candidate(votes) if votes.values().any(|is_granted| !is_granted));
+        if self.idle_ticks >= self.patience_ticks || (is_rejected && rng.chance(1, SPLIT_TICKS)) {
+            self.pre_campaign();
+        } else if self.idle_ticks.is_multiple_of(REPEAT_TICKS) {
+            self.request_votes(false);
+        }
+    }
+
     /// Starts a pre-vote, so that a node that cannot win does not raise the others' terms.
     pub(super) fn pre_campaign(&mut self) {
         self.rest();
@@ -30,13 +54,8 @@ impl Machine {
         probe("raft: a node starts a pre-vote");
         self.leader = None;
         self.role = Role::PreCandidate(BTreeMap::new());
-        let (last_index, last_term) = (self.log.last_index(), self.log.last_term());
-        let term = self.hard_state.term + 1;
-        for voter in self.other_voters() {
-            let body = MessageBody::PreVote { last_index, last_term };
-            self.outputs.messages.push(super::Message { from: self.id, to: voter, term, body });
-        }
-        self.on_pre_voted(self.id, term, true);
+        self.request_votes(false);
+        self.on_pre_voted(self.id, self.hard_state.term + 1, true);
     }
 
     /// Starts a new term and requests votes. `is_asked_for` marks a leadership transfer.
@@ -49,10 +68,25 @@ impl Machine {
         self.leader = None;
         self.set_hard_state(HardState { term: self.hard_state.term + 1, vote: Some(self.id) });
         self.role = Role::Candidate(BTreeMap::new());
-        let (last_index, last_term) = (self.log.last_index(), self.log.last_term());
-        for voter in self.other_voters() {
-            // Persist the term before sending. A node that forgot it could lead the same term twice.
-            self.reply(voter, MessageBody::Vote { last_index, last_term, is_asked_for });
+        self.request_votes(is_asked_for);
+    }
+
+    /// Asks the voters that have not responded to the current pre-vote or vote, if there is one.
+    fn request_votes(&mut self, is_asked_for: bool) {
+        let (Role::PreCandidate(votes) | Role::Candidate(votes)) = &self.role else { return };
+        let mut voters = self.other_voters();
+        voters.retain(|voter| !votes.contains_key(voter));
+        let last_index = self.log.last_index();
+        let last_term = self.log.last_term();
+        for voter in voters {
+            if matches!(self.role, Role::PreCandidate(_)) {
+                let body = MessageBody::PreVote { last_index, last_term };
+                let term = self.hard_state.term + 1;
+                self.outputs.messages.push(super::Message { from: self.id, to: voter, term, body });
+            } else {
+                // Persist the term before sending. A node that forgot it could lead the same term twice.
+                self.reply(voter, MessageBody::Vote { last_index, last_term, is_asked_for });
+            }
         }
     }
 
@@ -86,7 +120,12 @@ impl Machine {
         if self.hears_leader() {
             return;
         }
-        let is_granted = term > self.hard_state.term && self.log.is_covered_by(last_index, last_term);
+        let is_up_to_date = self.log.is_covered_by(last_index, last_term);
+        if !is_up_to_date && self.role == Role::Follower && self.idle_ticks >= self.settings.election_ticks {
+            // Neither node hears a leader, and only this one can win.
+            self.patience_ticks = self.idle_ticks;
+        }
+        let is_granted = term > self.hard_state.term && is_up_to_date;
         // A grant carries the proposed term; a rejection carries the current one.
         let of_term = if is_granted { term } else { self.hard_state.term };
         self.reply_of_term(from, of_term, MessageBody::PreVoted { is_granted });
