@@ -5,6 +5,7 @@
 //! ```
 //!
 //! Each keyspace has its own classes, and keys take turns, so neither a hot keyspace nor a hot key gets the others refused.
+//! A hot key's requests may be slow because they compete for it. If they fill the window, a few requests for other keys still start.
 //! While some are refused anyway, those that have just arrived go first, because they have most of their time left.
 
 use std::collections::BTreeMap;
@@ -23,6 +24,12 @@ const CLASSES_MAX: usize = 4_096;
 const WAITING_MAX: usize = 8_192;
 const WAITING_FOR_KEY_MAX: usize = 4_096;
 
+/// Keys share this many counters of running requests. A collision only makes a key wait its turn.
+const KEY_COUNTERS: usize = 32;
+
+/// How many requests for other keys may run while hot keys fill a window.
+const BESIDE_HOT_KEYS: u32 = 4;
+
 /// A request as the gate sees it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Work {
@@ -34,6 +41,12 @@ pub(crate) struct Work {
     /// It does not start while this many units run, whatever the window.
     pub(crate) running_max: u32,
     pub(crate) timeout: Duration,
+}
+
+impl Work {
+    fn counter(&self) -> usize {
+        self.key as usize % KEY_COUNTERS
+    }
 }
 
 /// A request's round among the keys, and its arrival number.
@@ -56,6 +69,7 @@ struct KeyQueue {
 struct Class {
     window: Window,
     running: u32,
+    requests_by_key: [u32; KEY_COUNTERS],
     last_change: Instant,
     waiting: BTreeMap<Place, Waiter>,
     /// Those that had waited long when their turn came during an overload. They start if no other waits, the newest first.
@@ -74,7 +88,18 @@ impl Class {
         self.running < self.window.size(now < self.overloaded_until).min(work.running_max) || stands_still()
     }
 
+    /// Whether a small request is kept out only by keys that have three or more running.
+    fn has_room_beside_hot_keys(&self, work: &Work, now: Instant) -> bool {
+        if work.units > 1 || self.requests_by_key[work.counter()] > 0 || self.running >= work.running_max {
+            return false;
+        }
+        let alone = self.requests_by_key.iter().filter(|requests| **requests == 1).count() as u32;
+        let room = self.window.size(now < self.overloaded_until).min(BESIDE_HOT_KEYS);
+        alone < room && self.requests_by_key.iter().any(|requests| *requests > 2)
+    }
+
     fn start(&mut self, work: &Work, now: Instant) -> u32 {
+        self.requests_by_key[work.counter()] += 1;
         self.last_change = now;
         self.running += work.units;
         self.running
@@ -163,7 +188,8 @@ impl Gate {
             classes.retain(|_, class| class.running > 0 || !class.keys.is_empty());
         }
         let class = classes.entry(work.class).or_default();
-        let may_start = class.waiting.is_empty() && class.has_room(&work, now);
+        let may_start =
+            (class.waiting.is_empty() && class.has_room(&work, now)) || class.has_room_beside_hot_keys(&work, now);
         may_start.then(|| self.pass(work, class.start(&work, now), now))
     }
 
@@ -217,6 +243,7 @@ impl Drop for Pass<'_> {
         let mut classes = self.gate.classes();
         let Some(class) = classes.get_mut(&class) else { return };
         class.running -= units;
+        class.requests_by_key[self.work.counter()] -= 1;
         if ending.is_success() {
             class.last_change = now;
         }
@@ -245,6 +272,16 @@ mod tests {
                 .unwrap();
         }
         assert!(class.waiting.values().map(|waiter| waiter.work.key).eq([7, 1, 2, 7, 7, 7]));
+    }
+
+    #[test]
+    fn a_hot_key_that_fills_the_window_leaves_room_for_a_few_others() {
+        let gate = Gate::default();
+        let enter = |key| gate.try_enter(Work { units: 1, ..work(0, key) }, Instant::default());
+        let hot: Vec<_> = std::iter::from_fn(|| enter(7)).collect();
+        assert_eq!(hot.len(), 16);
+        let others = [1, 1, 2, 3, 4, 5].map(enter);
+        assert_eq!(others.each_ref().map(Option::is_some), [true, false, true, true, true, false]);
     }
 
     #[test]
