@@ -51,6 +51,15 @@ fn a_write_is_lost_when_a_fault_destroys_its_last_copy() {
 }
 
 #[test]
+fn a_write_that_was_overwritten_is_not_lost_while_its_disk_is_away() {
+    let operations = [(200, "c0", "write"), (200, "c1", "write"), (5_000, "c0", "write")];
+    assert_eq!(
+        ever_lost("cluster: { nodes: 1 }\nfaults: [{ at: 2s, for: 1s, unmount: { node: n1 } }]", &operations),
+        0
+    );
+}
+
+#[test]
 fn a_delete_is_lost_when_its_value_returns() {
     let operations = [(200, "c0", "write"), (1_000, "c0", "delete"), (5_000, "c0", "write")];
     let lost = |fault| ever_lost(&format!("cluster: {{ nodes: 1 }}\nfaults: [{{ at: 2s, {fault} }}]"), &operations);

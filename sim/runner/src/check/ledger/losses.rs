@@ -75,6 +75,8 @@ struct Absence {
     read: Option<u32>,
     /// Whether a running node may have had it in memory.
     is_doubtful: bool,
+    /// The row that a fault removed at this moment.
+    removed: Option<Stored>,
 }
 
 struct Key<'h> {
@@ -175,14 +177,19 @@ impl<'h> Losses<'h> {
     ) {
         let mut states = BTreeMap::new();
         let mut absences = std::mem::take(&mut self.absences);
-        absences.retain(|id, _| {
+        absences.retain(|id, earlier| {
             let write = self.operation(*id);
             let state = states.entry(&write.key).or_insert_with(|| state_of(&write.key));
-            !state.keepers.iter().filter_map(|node| state.copies.get(node)).any(|row| self.holds(row, write))
+            // The write may have been overwritten before its disk went away. Then only the newer row can return.
+            let removed = earlier.first().and_then(|first| first.removed.as_ref());
+            let has_returned = |row: &Stored| self.holds(row, write) || (removed == Some(row) && !missing.contains(id));
+            !state.keepers.iter().filter_map(|node| state.copies.get(node)).any(has_returned)
         });
         for id in missing {
-            let is_doubtful = is_corrupt_node_running && state_of(&self.operation(id).key).corruption.is_some();
-            absences.entry(id).or_default().push(Absence { at_micros, read: None, is_doubtful });
+            let state = state_of(&self.operation(id).key);
+            let is_doubtful = is_corrupt_node_running && state.corruption.is_some();
+            let removed = state.destroyed.map(|(_, row)| row);
+            absences.entry(id).or_default().push(Absence { at_micros, read: None, is_doubtful, removed });
         }
         self.absences = absences;
     }
@@ -194,7 +201,8 @@ impl<'h> Losses<'h> {
             let read = self.operation(read);
             let Outcome::Ok { value } = &read.outcome else { continue };
             if let Some(missed) = self.missed(write, value, read.invoked_micros).filter(|_| is_conclusive(read)) {
-                let absence = Absence { at_micros: read.invoked_micros, read: Some(read.id), is_doubtful: false };
+                let absence =
+                    Absence { at_micros: read.invoked_micros, read: Some(read.id), is_doubtful: false, removed: None };
                 self.absences.entry(missed).or_default().push(absence);
             }
         }
