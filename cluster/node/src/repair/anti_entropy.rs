@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_world::{Clock, Instant, World, probe};
+use stormglass_world::{Clock, World, probe};
 
 pub(crate) use self::status::Repairs;
 use super::Pass;
@@ -96,14 +96,18 @@ impl AntiEntropy {
         let partitions = self.repairs.begin(&self.held());
         for (keyspace, partition) in self.pass_over_empty(partitions, &mut heard).await {
             for tried in 1..=EPOCHS_MAX {
-                let Some(coordinator) = self.context.coordinator_for(keyspace) else { break };
+                let Some(coordinator) = self.context.coordinator_for(keyspace) else {
+                    // The keyspace was dropped during this pass.
+                    self.repairs.forget(keyspace, partition);
+                    break;
+                };
                 if let Err(failure) = self.context.check_not_diverged() {
                     self.repairs.note(keyspace, partition, self.blocked(&coordinator, partition, &failure.message));
                     break;
                 }
                 let leads = self.leads(&coordinator, partition, &mut heard).await;
                 if !leads && !self.repairs.is_hasty((keyspace, partition)) {
-                    self.repairs.is_led_by_another(keyspace, partition);
+                    self.repairs.forget(keyspace, partition);
                     break;
                 }
                 let deadline = self.context.world.clock().now() + PROBE_TIMEOUT;
@@ -230,6 +234,7 @@ impl AntiEntropy {
                 return None;
             }
             let healed = comparison.pass.healed_rows;
+            let waited = comparison.pass.waited;
             match coordinator.repair_page(&mut comparison, &next).await {
                 // A slice would hold a replica's whole reply, and its part of the receive budget, during the rest.
                 Ok(next) => from = next.as_deref().map(Bytes::copy_from_slice),
@@ -243,7 +248,9 @@ impl AntiEntropy {
                 }
             }
             let is_hasty = self.repairs.is_hasty((coordinator.placement().keyspace(), partition));
-            self.rest_after_page(began, is_hasty || comparison.pass.healed_rows > healed, begun).await;
+            // The wait for a lost frame is no work. Multiplied, it would stop the repair for a minute.
+            let took = clock.now().saturating_since(began).saturating_sub(comparison.pass.waited - waited);
+            self.rest_after_page(took, is_hasty || comparison.pass.healed_rows > healed, begun).await;
             if self.repairs.begun() > begun
                 || self.context.coordinator().placement().epoch() > coordinator.placement().epoch()
             {
@@ -286,8 +293,7 @@ impl AntiEntropy {
         if is_soon { 0 } else { Stamp::time_of_wall(floor_micros) }
     }
 
-    async fn rest_after_page(&self, began: Instant, is_hasty: bool, begun: u64) {
-        let took = self.context.world.clock().now().saturating_since(began);
+    async fn rest_after_page(&self, took: Duration, is_hasty: bool, begun: u64) {
         let [usual, healing, hurried] = THROTTLE;
         let rests = if self.repairs.is_awaited() {
             hurried

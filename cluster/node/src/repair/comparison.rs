@@ -188,6 +188,9 @@ impl Coordinator {
         for _ in 0..TRIES {
             pass.sent_bytes += body.encoded_len() as u64;
             reply = self.ask_one(other, &body, PATIENCE).await;
+            if reply.is_none() {
+                pass.waited += PATIENCE;
+            }
             let is_overloaded = |reply: &ReplicaReply| {
                 reply.refused.as_ref().is_some_and(|refused| refused.code == ErrorCode::Overloaded)
             };

@@ -4,6 +4,7 @@
 //! partition. Correctness does not depend on them being current.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +30,9 @@ pub(crate) struct Pass {
     pub(crate) old_deletions: u64,
     /// Why the pass could not verify the replicas; empty if they are all in sync.
     pub(crate) obstacle: String,
+    /// The time spent waiting for replies that never came.
+    #[serde(skip)]
+    pub(crate) waited: Duration,
 }
 
 /// The last pass of each partition, by keyspace.

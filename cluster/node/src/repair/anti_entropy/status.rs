@@ -143,8 +143,10 @@ impl Repairs {
         state.passes.insert((keyspace, partition), pass);
     }
 
-    pub(super) fn is_led_by_another(&self, keyspace: u32, partition: PartitionId) {
+    /// Drops the state of a partition that this node need not repair.
+    pub(super) fn forget(&self, keyspace: u32, partition: PartitionId) {
         let mut state = self.state();
+        state.hasty.remove(&(keyspace, partition));
         state.passes.remove(&(keyspace, partition));
         state.unverified_since_micros.remove(&(keyspace, partition));
     }
@@ -253,8 +255,16 @@ mod tests {
         };
         assert_eq!(repairs.verified_until_micros(), None);
         assert_eq!([note(0, 10, 0), note(0, 20, 0), note(1, 30, 28), note(0, 40, 38)], [10, 10, 10, 28].map(Some));
-        repairs.is_led_by_another(1, PartitionId(1));
+        repairs.forget(1, PartitionId(1));
         assert_eq!(repairs.verified_until_micros(), Some(38));
+    }
+
+    #[test]
+    fn a_partition_of_a_dropped_keyspace_is_no_longer_behind() {
+        let repairs = Repairs::default();
+        repairs.hasten([(1, PartitionId(0))].into_iter());
+        repairs.forget(1, PartitionId(0));
+        assert_eq!(repairs.hasty(), 0);
     }
 
     #[test]
