@@ -312,7 +312,10 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed, anomalies: &mut Vec<An
         }
         if is_due || failure.is_none() {
             streaks.note(format!("{kind} through {node}"), at, failure);
-            partition.into_iter().for_each(|it| streaks.note(format!("{kind} in partition {it}"), at, failure));
+            // Settings are in the metadata, so one that succeeds shows that all others are available.
+            if let Some(partition) = partition.filter(|_| plan.workload.target != WorkloadKind::Settings) {
+                streaks.note(format!("{kind} in partition {partition}"), at, failure);
+            }
         }
         if let Some(violation) = &streaks.violation {
             witness.get_or_insert_with(|| anomaly(FAILED_REQUEST, operation, violation));
