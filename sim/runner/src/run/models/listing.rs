@@ -7,7 +7,7 @@ use std::ops::Range;
 use engine::world::Rng;
 use serde_json::{Value, json};
 use stormglass_client::requester::{Search, Wanted};
-use stormglass_client::{Bytes, Comparison, Error, Row};
+use stormglass_client::{Bytes, Comparison, Error, ErrorCode, Row};
 
 use super::items::{SLOTS, key_name, parse};
 use super::keyspace::Index;
@@ -78,12 +78,22 @@ impl Listing {
         let mut requester = session.client(keyspace).requester();
         let mut rows = Vec::new();
         let mut next = Some(Bytes::new());
-        while let Some(after) = next {
+        let mut has_timed_out = false;
+        while let Some(after) = next.clone() {
             let page = if self.is_unversioned {
-                requester.search_unversioned(&search, after, self.page_size, None, session.timeout).await.result?
+                requester.search_unversioned(&search, after, self.page_size, None, session.timeout).await.result
             } else {
-                requester.search(&search, after, self.page_size, None, session.timeout).await.result?
+                requester.search(&search, after, self.page_size, None, session.timeout).await.result
             };
+            let page = match page {
+                // On a lossy network, few listings of many pages lose no frame.
+                Err(error) if error.code == ErrorCode::Timeout && session.is_finishing() && !has_timed_out => {
+                    has_timed_out = true;
+                    continue;
+                }
+                page => page?,
+            };
+            has_timed_out = false;
             if page.rows.len() > self.page_size || rows.len() > 2 * self.keys.len() {
                 session.wrong(format_args!("{self:?} returns too many rows"));
                 break;

@@ -152,6 +152,11 @@ impl Session {
         self.timeout = FINAL_TIMEOUT;
     }
 
+    /// Whether the workload has ended.
+    pub(super) fn is_finishing(&self) -> bool {
+        self.timeout == FINAL_TIMEOUT
+    }
+
     /// Repeats something that a healed cluster must be able to do.
     pub(super) async fn insist(&mut self, what: &str, mut attempt: impl AsyncFnMut(&mut Self) -> Result<(), Error>) {
         self.prolong(FINISH_MICROS);
