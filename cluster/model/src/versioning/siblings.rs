@@ -55,7 +55,10 @@ pub struct Siblings {
 
 /// The key has too many siblings.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("the key already has {0} siblings (concurrent versions); read it, then write with the returned context")]
+#[error(
+    "the key already has {0} siblings (concurrent versions), which reach the limit of their number or size; read it, then write \
+     with the returned context"
+)]
 #[doc(hidden)]
 pub struct TooMany(usize);
 

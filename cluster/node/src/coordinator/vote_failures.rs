@@ -7,8 +7,9 @@ use crate::outcome::{Cause, Error, ErrorCode};
 use crate::versioning::Stamp;
 use crate::world::NodeId;
 
+/// It gives no advice to try again, because an earlier ballot may make the outcome unknown.
 pub(crate) fn not_its_turn() -> Error {
-    let reason = "timed out competing with other proposers for this key; try again";
+    let reason = "timed out competing with other proposers for this key";
     Error::not_applied(ErrorCode::Timeout, reason).with_cause(Cause::Contention)
 }
 
