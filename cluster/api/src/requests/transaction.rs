@@ -224,6 +224,9 @@ pub struct Staged {
     /// Whether a commit makes a change for the key's feed.
     #[prost(bool, tag = "7")]
     pub is_change: bool,
+    /// Whether it had to wait for another transaction. It only explains a timeout, so older nodes may omit it.
+    #[prost(bool, tag = "8")]
+    pub has_waited: bool,
 }
 
 /// Asks a transaction's coordinator for its phase, and waits briefly for a decision. Only nodes send it.

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World, invariant, probe};
 
 use super::routing::KeyAge;
+use super::store::blame_contention;
 use super::transactions::intents;
 use super::transactions::intents::Approach;
 use super::updates::{reply, wanted};
@@ -125,7 +126,13 @@ pub(super) async fn execute_as(
     proposal.agreement.is_new_key = role.is_new_key;
     proposal.may_renumber = role.is_coordinator;
     let outcome = proposal.run(Approach::of(&command)).await;
-    outcome.and_then(|ended| reply(ended, &command, target, &target.rules(context)))
+    outcome.and_then(|ended| {
+        let mut reply = reply(ended, &command, target, &target.rules(context))?;
+        if let RegisterReply::Staged(staged) = &mut reply {
+            staged.has_waited = !proposal.waited.is_zero();
+        }
+        Ok(reply)
+    })
 }
 
 /// Reads a key without proposing; `None` if its replicas disagree, or a transaction holds it.
@@ -162,6 +169,8 @@ struct Proposal<'a, F> {
     /// Whether a write may get a new id if the key's ballots are ahead of the clock.
     may_renumber: bool,
     renumbered: Option<Numbered>,
+    /// The time spent on the intents of other transactions.
+    waited: Duration,
 }
 
 impl<'a, F> Proposal<'a, F> {
@@ -169,7 +178,17 @@ impl<'a, F> Proposal<'a, F> {
         let started = context.world.clock().now();
         let agreement = Agreement::new(key.clone(), Wanted::Read, target.level, (started, target.timeout));
         let deadline = started + target.timeout;
-        Self { context, target, key, wanted, agreement, deadline, may_renumber: false, renumbered: None }
+        Self {
+            context,
+            target,
+            key,
+            wanted,
+            agreement,
+            deadline,
+            may_renumber: false,
+            renumbered: None,
+            waited: Duration::ZERO,
+        }
     }
 }
 
@@ -179,16 +198,24 @@ impl<F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Proposal<'_, F> {
         let (context, mut later) = (self.context, None);
         loop {
             let target = later.as_ref().unwrap_or(self.target);
-            let outcome = context.across_epochs(target, &mut *self).await;
+            let mut outcome = context.across_epochs(target, &mut *self).await;
             if !matches!(outcome.completed.result, Ok(Ended::Blocked(_) | Ended::Covered(..))) {
+                if let Err(error) = &mut outcome.completed.result {
+                    *error = blame_contention(error.clone(), self.waited, self.target.timeout);
+                }
                 return outcome;
             }
             let Reported { result, report, .. } = context.detach(outcome);
             let obstacle = result.expect("it was just matched");
+            let is_intent = !matches!(obstacle, Ended::Blocked(None));
+            let began = context.world.clock().now();
             let passing = intents::pass(context, (self.target, &self.key), obstacle, &mut approach, self.deadline);
             let result = match passing.await {
                 Ok(ControlFlow::Break(current)) => Ok(Ended::Holds(current)),
                 Ok(ControlFlow::Continue(resolution)) => {
+                    if is_intent {
+                        self.waited += context.world.clock().now().saturating_since(began);
+                    }
                     self.agreement.resume(resolution);
                     later = Some(self.target.until(context, self.deadline));
                     continue;

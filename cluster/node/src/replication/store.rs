@@ -34,6 +34,15 @@ pub(super) fn out_of_time() -> Error {
         .with_cause(Cause::Contention)
 }
 
+/// Blames a timeout on other transactions if they took most of the time. The replicas that it names then had too little.
+pub(super) fn blame_contention(mut error: Error, competed: Duration, timeout: Duration) -> Error {
+    if error.code != ErrorCode::Timeout || error.cause.is_some() || competed <= timeout / 2 {
+        return error;
+    }
+    error.message = format!("timed out competing with concurrent transactions; its last step {}", error.message);
+    error.with_cause(Cause::Contention)
+}
+
 impl<'a> Store<'a> {
     pub(crate) fn of(context: &'a NodeContext, target: Target, deadline: Option<Instant>) -> Self {
         Self { context, target, deadline }
@@ -142,4 +151,19 @@ impl<'a> Store<'a> {
 
 fn time_left(context: &NodeContext, deadline: Option<Instant>) -> Duration {
     deadline.map_or_else(|| context.timeout(0), |deadline| deadline.saturating_since(context.world.clock().now()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_timeout_is_blamed_on_contention_only_if_that_took_most_of_the_time() {
+        let timeout = Duration::from_secs(1);
+        let blame = |code, competed| blame_contention(Error::unknown(code, "timed out"), competed, timeout);
+        let blamed = blame(ErrorCode::Timeout, timeout * 3 / 4);
+        assert!(blamed.cause == Some(Cause::Contention) && blamed.is_unknown());
+        assert_eq!(blame(ErrorCode::Timeout, timeout / 4).cause, None);
+        assert_eq!(blame(ErrorCode::Unavailable, timeout).cause, None);
+    }
 }

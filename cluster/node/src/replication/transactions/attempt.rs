@@ -3,9 +3,10 @@
 //! No operation is abandoned once it has been sent, so an attempt that ends in time knows every intent that it has left.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{linger, probe};
+use engine::world::{Clock, World, linger, probe};
 
 use super::super::Store;
 use super::super::linearizable::unexpected;
@@ -40,14 +41,16 @@ pub(super) struct Attempt<'a> {
     held: BTreeSet<KeyOf>,
     /// Whether an intent may still be on its way.
     is_in_doubt: bool,
+    waited: &'a mut Duration,
 }
 
-/// `None` if another request has aborted it.
+/// `None` if another request has aborted it. It adds the time that its intents wait for other transactions to `waited`.
 pub(super) async fn run(
     context: &NodeContext,
     plan: &Plan,
     records: &Store<'_>,
     since: u64,
+    waited: &mut Duration,
 ) -> Result<Option<TransactReply>, Error> {
     let coordinator = context.successor(records.target.coordinator.placement())?;
     // The record's three writes then need no forwarding.
@@ -60,8 +63,16 @@ pub(super) async fn run(
         own.unwrap_or(partition(0))
     });
     let holder = Holder { transaction: running.id, since };
-    let mut attempt =
-        Attempt { context, plan, records, running: &running, holder, held: BTreeSet::new(), is_in_doubt: false };
+    let mut attempt = Attempt {
+        context,
+        plan,
+        records,
+        running: &running,
+        holder,
+        held: BTreeSet::new(),
+        is_in_doubt: false,
+        waited,
+    };
     let result = attempt.decide().await;
     running.change(Phase::Pending, Phase::Aborted);
     let settled_at = attempt.is_in_doubt.then(|| plan.deadline + context.config.max_clock_offset);
@@ -204,8 +215,14 @@ impl Attempt<'_> {
                 staging.await
             })
         });
+        let clock = self.context.world.clock();
+        let began = clock.now();
+        let results = together(running.collect()).await;
+        if results.iter().any(|result| matches!(result, Ok(RegisterReply::Staged(staged)) if staged.has_waited)) {
+            *self.waited += clock.now().saturating_since(began);
+        }
         let mut all = Vec::new();
-        for (key, result) in keys.into_iter().zip(together(running.collect()).await) {
+        for (key, result) in keys.into_iter().zip(results) {
             let is_unknown = result.as_ref().is_err_and(Error::is_unknown);
             self.is_in_doubt |= is_unknown;
             self.held.extend((is_unknown || result.as_ref().is_ok_and(RegisterReply::is_applied)).then_some(key));

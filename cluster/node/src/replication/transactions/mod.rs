@@ -25,6 +25,7 @@ pub(crate) use self::cleanup::{finish_abandoned, resolve_committed};
 pub(crate) use self::idempotency::Idempotency;
 use super::Store;
 use super::linearizable::unexpected;
+use super::store::blame_contention;
 use crate::api::{RegisterCommand, RegisterReply, TransactReply};
 use crate::context::{NodeContext, Target};
 use crate::key_locks::Turn;
@@ -48,24 +49,34 @@ pub(crate) struct Plan {
 
 /// An error has an unknown outcome only if the transaction had begun to commit.
 pub(crate) async fn run(context: &NodeContext, plan: &Plan) -> Result<TransactReply, Error> {
+    let clock = context.world.clock();
+    let began = clock.now();
     if plan.idempotency.is_none()
         && let Some(reply) = snapshot::read(context, plan).await.map_err(not_applied)?
     {
         return Ok(reply);
     }
+    // A snapshot fails only if other writes get in its way.
+    let competed = clock.now().saturating_since(began);
     let records = records(context, plan.deadline).await.map_err(not_applied)?;
     if let Some(idempotency) = &plan.idempotency
         && let Some(reply) = idempotency.look_up(&records).await.map_err(not_applied)?
     {
         return Ok(reply);
     }
+    let queued = clock.now();
     let _turn = take_turn(context, plan).await;
     // It keeps its age across attempts, so in the end it is the oldest, and no other aborts it.
     let since = records.target.coordinator.hybrid_time();
     let reply = loop {
-        match attempt::run(context, plan, &records, since).await? {
-            Some(reply) => break reply,
-            None => probe("transaction: an aborted one is attempted again"),
+        // The wait for its turn, and all aborted attempts.
+        let mut waited = clock.now().saturating_since(queued);
+        match attempt::run(context, plan, &records, since, &mut waited).await {
+            Ok(Some(reply)) => break reply,
+            Ok(None) => probe("transaction: an aborted one is attempted again"),
+            Err(error) => {
+                return Err(blame_contention(error, competed + waited, plan.deadline.saturating_since(began)));
+            }
         }
     };
     match &plan.idempotency {
