@@ -30,8 +30,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::Serialize;
 
+use crate::compaction::Pace;
 use crate::db::{Db, Handle, Held};
-use crate::erased::{AnyDisk, AnyFile, BoxFuture};
+use crate::erased::{AnyDisk, AnyFile, AnyWorld, BoxFuture};
 use crate::error::Error;
 use crate::format::segment::BACKUP_MAGIC;
 use crate::format::{Fault, Sequence};
@@ -41,7 +42,7 @@ use crate::world::{Clock, Directory, Disk, DiskError, DiskErrorKind, File, Limit
 use folder::{backup_name, backup_number, claim, long_name, stored_name, temporary};
 pub use restore::{restore, restore_with, verify};
 
-/// Bytes that are copied at once.
+/// The most bytes that are copied at once.
 const COPY_BYTES: Limit<usize> = Limit::new("bytes in a step of a backup copy", 1024 * 1024, 256);
 
 /// Operator advice for a damaged backup.
@@ -197,7 +198,7 @@ async fn copy(
         progress(bytes_done, state.shape.bytes_total());
         bytes_done += record.facts.bytes;
         if let Some(name) = missing(disk, backups, &entries, &record).await {
-            store(disk, &backups.join(name), table, &record).await?;
+            store(db.world(), &backups.join(name), table, &record).await?;
             tables_copied += 1;
             bytes_copied += record.facts.bytes;
         }
@@ -325,15 +326,16 @@ fn missing<'a>(
 /// Copies a table to a temporary file, verifies it and renames it into place.
 #[inline(never)]
 fn store<'a>(
-    disk: &'a AnyDisk,
+    world: &'a AnyWorld,
     path: &'a Path,
     table: &'a Arc<OpenTable>,
     record: &'a TableRecord,
 ) -> BoxFuture<'a, Result<(), Error>> {
     Box::pin(async move {
+        let disk = world.disk();
         let half = temporary(path);
         let copy = disk.create(&half).await?;
-        copy_table(&table.table, record.facts.bytes, &copy).await?;
+        copy_table(world.clock(), &table.table, record.facts.bytes, &copy).await?;
         copy.sync().await?;
         drop(copy);
         if let Err(error) = check_table(disk, &half, record).await {
@@ -346,16 +348,22 @@ fn store<'a>(
     })
 }
 
-async fn copy_table(table: &Table<AnyFile>, bytes: u64, copy: &AnyFile) -> Result<(), Error> {
+/// Takes steps as small as a compaction's, because commits queue behind each on a slow disk.
+async fn copy_table(clock: &impl Clock, table: &Table<AnyFile>, bytes: u64, copy: &AnyFile) -> Result<(), Error> {
+    let mut pace = Pace::new();
     let mut offset = 0;
     while offset < bytes {
-        let wanted = usize::try_from(bytes - offset).unwrap_or(usize::MAX).min(COPY_BYTES.get());
-        let chunk = table.read_raw(offset, wanted).await?;
+        let step = pace.read_bytes.min(pace.write_bytes).min(COPY_BYTES.get());
+        let began = clock.now();
+        let chunk = table.read_raw(offset, usize::try_from(bytes - offset).unwrap_or(usize::MAX).min(step)).await?;
+        let read = clock.now();
+        pace.note_read(read.saturating_since(began));
         if chunk.is_empty() {
             return Err(DiskError::new(DiskErrorKind::InputOutput, "read", table.path()).into());
         }
         offset += chunk.len() as u64;
         copy.append(vec![chunk]).await?;
+        pace.note_write(clock.now().saturating_since(read));
     }
     Ok(())
 }

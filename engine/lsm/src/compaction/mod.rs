@@ -24,7 +24,7 @@ mod undeleted;
 pub use crate::shape::{Added, Edit, HasFacts, LEVELS_MOST, Misfit, Place, Run, Shape, TableFacts, applied, apply};
 pub use filters::{false_positive_rate, filter_millibits};
 pub use job::{Claim, Input as JobInput, Job, Kind, Reason};
-pub(crate) use pace::pause_for_commit;
+pub(crate) use pace::{Pace, pause_for_commit};
 pub use pick::{Context, Cursors, Debt, debt, pick};
 pub(crate) use rewrite::{Books, Input, Output, OutputPlan, Surroundings, rewrite};
 pub use strategy::{Fifo, LazyLeveled, Leveled, Strategy, StrategyError, Tiered};

@@ -1,4 +1,4 @@
-//! The sizes of a rewrite's reads and appends. On a slow device the WAL and clients' reads queue behind each of them, so they start small,
+//! The sizes of background reads and appends. On a slow device the WAL and clients' reads queue behind each of them, so they start small,
 //! and double while they are quick. A compaction also pauses between them while commits wait for the device.
 
 use std::time::Duration;
@@ -31,24 +31,24 @@ pub(crate) fn pause_for_commit(took: Duration, commit_age: Duration) -> Option<D
 
 /// The sizes of the next read and the next append.
 #[derive(Debug)]
-pub(super) struct Pace {
-    pub(super) read_bytes: usize,
-    pub(super) write_bytes: usize,
+pub(crate) struct Pace {
+    pub(crate) read_bytes: usize,
+    pub(crate) write_bytes: usize,
     quickest_read: Duration,
 }
 
 impl Pace {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { read_bytes: BYTES_MIN.min(READ_BYTES_MAX.get()), write_bytes: BYTES_MIN, quickest_read: Duration::MAX }
     }
 
-    pub(super) fn note_read(&mut self, took: Duration) {
+    pub(crate) fn note_read(&mut self, took: Duration) {
         self.quickest_read = self.quickest_read.min(took);
         let time_max = READ_TIME_MAX.max(self.quickest_read);
         self.read_bytes = resized(self.read_bytes, took - self.quickest_read, time_max).min(READ_BYTES_MAX.get());
     }
 
-    pub(super) fn note_write(&mut self, took: Duration) {
+    pub(crate) fn note_write(&mut self, took: Duration) {
         self.write_bytes = resized(self.write_bytes, took, WRITE_TIME_MAX).min(WRITE_BYTES_MAX);
     }
 }
