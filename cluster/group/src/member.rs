@@ -423,8 +423,7 @@ impl Participant {
         }
         let outputs = local.machine.tick(&mut local.rng);
         local.outputs.and_then(outputs);
-        let address = self.addresses.announced(local);
-        for command in self.leadership.tick(local, &self.contacts, &address) {
+        for command in self.leadership.tick(local, &self.contacts, &self.addresses) {
             self.propose_own(command);
         }
     }

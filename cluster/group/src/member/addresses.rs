@@ -14,6 +14,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_metadata::Member;
+use stormglass_metadata::command::Command;
 use stormglass_protocol::Feature;
 use stormglass_protocol::wire::{GroupMessage, Responder};
 use stormglass_world::{ClusterWorld, Network, NodeId};
@@ -141,6 +142,7 @@ impl Addresses {
         is_restored: bool,
     ) {
         if !is_restored && local.members.get(&from).is_none_or(|member| member.disk != disk) {
+            self.routes.hear_new_disk(from, disk);
             return;
         }
         let routes = &mut self.routes;
@@ -180,6 +182,17 @@ impl Addresses {
         {
             tracing::warn!("{node} is not at its recorded address; run `stormglass cluster move {node} {address}`");
         }
+    }
+
+    /// Records the move of a member that lost its disk after announcing it. Nodes that missed the announcement would never reach it.
+    pub(super) fn forgotten_move(&self, local: &Local) -> Option<Command> {
+        self.routes.in_doubt().filter(|_| local.metadata.supports(Feature::AddressSwaps)).find_map(|node| {
+            let member = local.members.get(&node)?;
+            let address =
+                self.routes.forgotten_move(node, member.disk).filter(|address| !is_wildcard(address))?.to_string();
+            let instead_of = member.address.clone();
+            (!instead_of.is_empty() && address != instead_of).then_some(Command::MoveNode { node, address, instead_of })
+        })
     }
 
     /// The address that this node announces.

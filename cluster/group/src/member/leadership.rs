@@ -9,6 +9,7 @@ use stormglass_metadata::command::Command;
 use stormglass_protocol::Feature;
 use stormglass_world::{Instant, NodeId};
 
+use super::addresses::Addresses;
 use super::contacts::Contacts;
 use super::local::Local;
 use crate::voters::next_membership;
@@ -62,8 +63,8 @@ impl Leadership {
         None
     }
 
-    /// Returns the commands to propose. `address` is the one that this node announces.
-    pub(super) fn tick(&mut self, local: &mut Local, contacts: &Contacts, address: &str) -> Vec<Command> {
+    /// Returns the commands to propose.
+    pub(super) fn tick(&mut self, local: &mut Local, contacts: &Contacts, addresses: &Addresses) -> Vec<Command> {
         if !local.machine.is_leader() {
             self.mismatches.clear();
             self.leads_since = None;
@@ -72,7 +73,7 @@ impl Leadership {
         self.leads_since.get_or_insert(local.now());
         for (node, member) in &local.members {
             if *node != local.node && (member.disk == 0 || self.mismatches.contains_key(node)) {
-                local.probe(*node, address.to_string(), local.metadata.follows());
+                local.probe(*node, addresses.announced(local), local.metadata.follows());
             }
         }
         self.mismatches.retain(|node, peer| {
@@ -88,6 +89,7 @@ impl Leadership {
             self.once_applied(local, |_| local.metadata.next_reinstatement(|node| !contacts.is_silent(local, node))),
         );
         commands.extend(self.once_applied(local, |_| local.metadata.next_step()));
+        commands.extend(self.once_applied(local, |_| addresses.forgotten_move(local)));
         commands.extend(self.once_applied(local, |_| {
             let is_due = !local.metadata.supports(Feature::ResultCodes);
             is_due.then(|| Command::Rules { version: local.metadata.version() + 1 })

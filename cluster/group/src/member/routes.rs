@@ -45,6 +45,8 @@ struct Candidate {
     responded: Instant,
     /// The address that the responding process announces.
     responds_as: String,
+    /// A disk that has responded at this address before it was the member's.
+    new_disk: Option<u64>,
 }
 
 /// The candidate address of each member that has one.
@@ -70,6 +72,7 @@ impl Routes {
                     offered: now,
                     responded: now,
                     responds_as: String::new(),
+                    new_disk: None,
                 };
                 self.candidates.insert(node, candidate);
             }
@@ -108,6 +111,19 @@ impl Routes {
     /// The address to use instead of the recorded one.
     pub(super) fn detour(&self, node: NodeId) -> Option<&str> {
         self.candidates.get(&node).filter(|known| known.is_used).map(|known| known.address.as_str())
+    }
+
+    /// Records a response at the address in use from another disk than the member's.
+    pub(super) fn hear_new_disk(&mut self, node: NodeId, disk: u64) {
+        if let Some(known) = self.candidates.get_mut(&node).filter(|known| known.is_used) {
+            known.new_disk = Some(disk);
+        }
+    }
+
+    /// The address to which a member had moved before it got this disk, which knows of no move.
+    pub(super) fn forgotten_move(&self, node: NodeId, disk: u64) -> Option<&str> {
+        let known = self.candidates.get(&node)?;
+        (known.is_used && known.source > Source::File && known.new_disk == Some(disk)).then_some(&known.address)
     }
 
     /// The members to probe.
@@ -197,6 +213,19 @@ mod tests {
         assert!(routes.detour(N3).is_none() && routes.reaches(N3, "h:9"));
         routes.keep_current(|_| Some("h:9"));
         assert_eq!(routes.in_doubt().count(), 0);
+    }
+
+    #[test]
+    fn a_move_is_forgotten_only_by_a_new_disk_at_the_new_address() {
+        let mut routes = Routes::default();
+        run(&mut routes, 0..2, None);
+        routes.hear_new_disk(N3, 2);
+        run(&mut routes, 2..6, None);
+        assert_eq!(routes.forgotten_move(N3, 2), None, "it responded at the recorded address");
+        run(&mut routes, 6..7, Some("h:3"));
+        assert_eq!(routes.forgotten_move(N3, 1), None, "a paused original responds late");
+        routes.hear_new_disk(N3, 3);
+        assert_eq!([1, 3].map(|disk| routes.forgotten_move(N3, disk)), [None, Some("h:9")]);
     }
 
     #[test]
