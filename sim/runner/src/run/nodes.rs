@@ -151,9 +151,11 @@ impl Cluster {
             simulator.sleep_micros(LOOK_MICROS).await;
         }
         for create in keyspaces {
+            // Under a new id, a repeat of an attempt that timed out could be refused as a second creation.
+            let client = cluster.next_operator();
             while simulator.now_micros() < deadline {
                 let request = command::Request::Change(create.clone());
-                if let Some(Ok(_)) = cluster.submit(request, cluster.next_operator(), Duration::from_secs(1)).await {
+                if let Some(Ok(_)) = cluster.submit(request, client, Duration::from_secs(1)).await {
                     break;
                 }
             }
