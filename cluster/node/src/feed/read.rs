@@ -120,15 +120,27 @@ fn in_turn(mut shards: Vec<u16>, cursor: &Cursor) -> Vec<u16> {
     shards
 }
 
-/// Reads the shards at once, and then those that were refused one at a time: replicas with little room would refuse every such burst.
+/// Reads the shards at once. Replicas with little room would refuse every such burst, so the refused ones are read again, as many at a
+/// time as were last served. Only the refusal of a single read is final.
 async fn read_each<T, F>(shards: &[u16], read: impl Fn(u16) -> F) -> Vec<Result<T, Error>>
 where
     F: Future<Output = Result<T, Error>>,
 {
     let mut results = together(shards.iter().map(|shard| Box::pin(read(*shard))).collect()).await;
-    for (shard, result) in shards.iter().zip(&mut results) {
-        if result.as_ref().is_err_and(|error| matches!(error.code, ErrorCode::Unavailable | ErrorCode::Overloaded)) {
-            *result = Box::pin(read(*shard)).await;
+    let is_refused = |result: &Result<T, Error>| {
+        result.as_ref().is_err_and(|error| matches!(error.code, ErrorCode::Unavailable | ErrorCode::Overloaded))
+    };
+    let mut refused: Vec<usize> = (0..shards.len()).filter(|place| is_refused(&results[*place])).collect();
+    let mut width = shards.len() - refused.len();
+    while !refused.is_empty() {
+        let asked: Vec<usize> = refused.drain(..width.clamp(1, refused.len())).collect();
+        let again = together(asked.iter().map(|place| Box::pin(read(shards[*place]))).collect()).await;
+        width = again.iter().filter(|result| !is_refused(result)).count();
+        for (place, result) in asked.iter().zip(again) {
+            if is_refused(&result) && asked.len() > 1 {
+                refused.push(*place);
+            }
+            results[*place] = result;
         }
     }
     results
