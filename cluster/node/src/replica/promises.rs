@@ -129,6 +129,9 @@ impl Replica {
                 let is_reached = rows.get(&key[PREFIX_BYTES..]).is_some_and(|held| *held >= promised);
                 if promised.epoch < epoch || promised.stamp.time < closed || is_reached {
                     probe("paxos: an obsolete promise is removed");
+                    if promised.stamp.time < closed {
+                        self.note_promise_expired(partition, closed);
+                    }
                     let batch = Batch::new().delete(&key).require(&key, Expected::At(entry.sequence));
                     // On a write error or a conflict with a proposer, the next pass retries.
                     let _ = self.db.write(batch).await;

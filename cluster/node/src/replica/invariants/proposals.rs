@@ -36,6 +36,8 @@ type Known = BTreeMap<(u64, u32), Keyspace>;
 struct Keyspace {
     /// The partition promises that a majority has given.
     won: BTreeSet<(PartitionId, Ballot)>,
+    /// The closed GC watermarks below which a promise was removed.
+    closed: BTreeMap<PartitionId, u64>,
     keys: BTreeMap<Vec<u8>, History>,
 }
 
@@ -83,10 +85,15 @@ impl History {
         checked
     }
 
-    fn note_chosen(&mut self, ballot: Ballot) -> Result<(), String> {
+    /// A proposal under a promise below `closed` is on all replicas, or can never be stored. So it counts only once it is chosen.
+    fn note_chosen(&mut self, ballot: Ballot, closed: u64) -> Result<(), String> {
         self.chosen.insert(ballot);
-        let mut higher = self.parents.range((Bound::Excluded(ballot), Bound::Unbounded));
-        higher.try_for_each(|(proposal, _)| self.check_includes(*proposal, ballot))
+        if let Some(lower) = self.chosen.range(..ballot).next_back() {
+            self.check_includes(ballot, *lower)?;
+        }
+        let higher = self.parents.range((Bound::Excluded(ballot), Bound::Unbounded)).map(|(proposal, _)| proposal);
+        let mut live = higher.filter(|proposal| proposal.promise.time >= closed || self.chosen.contains(proposal));
+        live.try_for_each(|proposal| self.check_includes(*proposal, ballot))
     }
 
     fn check_declined(&self) -> Result<(), String> {
@@ -166,8 +173,21 @@ impl Replica {
 
     /// A majority has voted for `row`.
     pub(crate) fn check_chosen(&self, key: &[u8], row: &ReadRow) {
-        self.check_history(BUILDS_ON_CHOSEN, key, |history| history.note_chosen(Ballot::of(row)));
+        self.check_proposals(BUILDS_ON_CHOSEN, |keyspace| {
+            let closed = keyspace.closed.get(&self.placement.partition_of(key)).copied().unwrap_or(0);
+            let history = keyspace.keys.entry(key.to_vec()).or_default();
+            history.note_chosen(Ballot::of(row), closed).map_err(|what| format!("{}: {what}", key.escape_ascii()))
+        });
         self.check_history(STAYS_DECLINED, key, |history| history.check_declined());
+    }
+
+    /// This replica is about to remove a promise because it is below the closed GC watermark.
+    pub(crate) fn note_promise_expired(&self, partition: PartitionId, closed: u64) {
+        self.check_proposals(BUILDS_ON_CHOSEN, |keyspace| {
+            let known = keyspace.closed.entry(partition).or_default();
+            *known = closed.max(*known);
+            Ok(())
+        });
     }
 
     /// This node is about to tell its client that a write was not applied.
@@ -204,13 +224,23 @@ mod tests {
 
     #[test]
     fn a_fork_is_found_whether_the_row_is_chosen_before_or_after_it() {
-        assert!(history(4).note_chosen(ballot(7)).is_err());
+        assert!(history(4).note_chosen(ballot(7), 0).is_err());
         let mut history = history(7);
-        assert_eq!(history.note_chosen(ballot(7)), Ok(()));
+        assert_eq!(history.note_chosen(ballot(7), 0), Ok(()));
         assert_eq!(history.note_proposed(ballot(6), Some(ballot(4)), false), Ok(()), "a lower ballot cannot win");
         assert!(history.note_proposed(ballot(13), Some(ballot(4)), false).is_err());
         assert_eq!(history.note_proposed(ballot(14), Some(ballot(12)), true), Ok(()));
         assert_eq!(history.note_proposed(ballot(15), None, false), Ok(()), "the tombstone may have been purged");
+    }
+
+    #[test]
+    fn a_proposal_below_the_closed_watermark_is_a_fork_only_if_it_is_chosen() {
+        assert!(history(4).note_chosen(ballot(7), 12).is_err());
+        for [first, second] in [[7, 12], [12, 7]] {
+            let mut history = history(4);
+            assert_eq!(history.note_chosen(ballot(first), 13), Ok(()));
+            assert!(history.note_chosen(ballot(second), 13).is_err());
+        }
     }
 
     #[test]
