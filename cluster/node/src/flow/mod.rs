@@ -2,7 +2,7 @@
 //!
 //! | file | decides |
 //! |---|---|
-//! | `gate.rs`, with `rpc::window` | how many requests run at a time, and which of the others is next |
+//! | `rpc::gate`, with `rpc::window` | how many requests run at a time, and which of the others is next |
 //! | `row_sizes.rs` | how many bytes they will probably move |
 //! | `budgets.rs` | how much memory they hold |
 //! | `slow_nodes.rs` | which nodes lose their roles |
@@ -12,7 +12,6 @@
 mod backlog;
 mod budgets;
 mod counters;
-mod gate;
 mod row_sizes;
 mod slow_nodes;
 mod working;
@@ -22,9 +21,9 @@ use std::sync::{Arc, Mutex};
 pub(crate) use self::backlog::Backlogs;
 pub(crate) use self::budgets::{Budgets, REQUEST_MEMORY_MAX, ReadBudget};
 pub(crate) use self::counters::Counters;
-pub(crate) use self::gate::{Gate, Work};
 pub(crate) use self::slow_nodes::{LEADER_HANDICAP, SlowNodes};
 pub(crate) use self::working::{InProgress, Working};
+pub(crate) use crate::rpc::gate::{Gate, Work};
 pub(crate) use crate::rpc::survey::{SLOW_MIN, Survey};
 pub(crate) use crate::rpc::window::Ending;
 

@@ -13,6 +13,8 @@
 
 mod duplicates;
 mod exchange;
+#[doc(hidden)]
+pub mod gate;
 mod history;
 mod join;
 mod lineage;

@@ -15,7 +15,7 @@ use std::time::Duration;
 use stormglass_world::{Clock, Instant, probe};
 use tokio::sync::oneshot;
 
-use crate::rpc::window::{Ending, FEW, Sample, Window};
+use super::window::{Ending, FEW, Sample, Window};
 
 /// With this many classes, the idle ones are forgotten.
 const CLASSES_MAX: usize = 4_096;
@@ -32,15 +32,15 @@ const BESIDE_HOT_KEYS: u32 = 4;
 
 /// A request as the gate sees it.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Work {
+pub struct Work {
     /// Requests of one class take about equally long for each unit.
-    pub(crate) class: u64,
+    pub class: u64,
     /// The hash of its key.
-    pub(crate) key: u64,
-    pub(crate) units: u32,
+    pub key: u64,
+    pub units: u32,
     /// It does not start while this many units run, whatever the window.
-    pub(crate) running_max: u32,
-    pub(crate) timeout: Duration,
+    pub running_max: u32,
+    pub timeout: Duration,
 }
 
 impl Work {
@@ -159,16 +159,16 @@ impl Class {
 
 /// The classes of one node.
 #[derive(Default)]
-pub(crate) struct Gate {
+pub struct Gate {
     classes: Mutex<BTreeMap<u64, Class>>,
 }
 
 /// An admitted request's share of its window.
-pub(crate) struct Pass<'g> {
+pub struct Pass<'g> {
     gate: &'g Gate,
     work: Work,
     running: u32,
-    pub(crate) began: Instant,
+    pub began: Instant,
     ended: Option<(Ending, Instant)>,
 }
 
@@ -182,7 +182,7 @@ impl Gate {
     }
 
     /// `None` if the request must wait.
-    pub(crate) fn try_enter(&self, work: Work, now: Instant) -> Option<Pass<'_>> {
+    pub fn try_enter(&self, work: Work, now: Instant) -> Option<Pass<'_>> {
         let mut classes = self.classes();
         if classes.len() >= CLASSES_MAX && !classes.contains_key(&work.class) {
             classes.retain(|_, class| class.running > 0 || !class.keys.is_empty());
@@ -194,7 +194,7 @@ impl Gate {
     }
 
     /// Waits for room. `None` if the request is refused. It must not be cancelled.
-    pub(crate) async fn enter(&self, work: Work, clock: &impl Clock) -> Option<Pass<'_>> {
+    pub async fn enter(&self, work: Work, clock: &impl Clock) -> Option<Pass<'_>> {
         probe("admission: a request waits");
         let arrived = clock.now();
         let until = arrived + work.timeout / 3;
@@ -231,7 +231,7 @@ impl Gate {
 }
 
 impl Pass<'_> {
-    pub(crate) fn end(mut self, ending: Ending, now: Instant) {
+    pub fn end(mut self, ending: Ending, now: Instant) {
         self.ended = Some((ending, now));
     }
 }
