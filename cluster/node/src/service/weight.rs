@@ -59,7 +59,12 @@ pub(super) fn work(context: &NodeContext, request: &Request, call: &Call) -> Opt
             return None;
         }
         Request::Get(_) | Request::Put(_) | Request::Delete(_) | Request::Change(_) | Request::Register(_) => (0, 1),
-        Request::Scan(_) | Request::ReadPage(_) | Request::Cells(_) | Request::ReadFeed(_) => (1, 2),
+        // A range gets a page from every node. In the class of single rows, their quick successes would hide its timeouts.
+        Request::Cells(cells) => match &cells.selection {
+            Some(range) if !range.is_single_row() => (5, (range.limit as usize).clamp(2, 64)),
+            _ => (1, 2),
+        },
+        Request::Scan(_) | Request::ReadPage(_) | Request::ReadFeed(_) => (1, 2),
         Request::Transact(request) => (2, request.items.len()),
         Request::GetBatch(batch) => (3, batch.items.len().min(64)),
         Request::PutBatch(batch) => (4, batch.items.len().min(64)),
