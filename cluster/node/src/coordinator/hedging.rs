@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use stormglass_world::{Clock, Instant, World, probe};
 
-use super::{ConsistencyReport, Coordinator, Counted};
+use super::{ConsistencyReport, Coordinator, Counted, Level, wanted};
+use crate::ring::PartitionId;
 use crate::world::NodeId;
 
 /// Nodes whose ids are equal modulo this share their latencies, so that a sample takes no lock.
@@ -36,7 +37,7 @@ pub(super) struct ReadLatencies {
 
 /// Which replicas a read has asked.
 #[derive(Debug)]
-pub(super) struct Hedge {
+pub(crate) struct Hedge {
     began: Instant,
     /// Those that were asked at the beginning and have not answered.
     awaited: Vec<NodeId>,
@@ -83,7 +84,7 @@ impl Coordinator {
     ) -> Hedge {
         let latencies = &self.read_latencies;
         let began = self.world.clock().now();
-        let mut hedge = Hedge { began, awaited: replicas.to_vec(), rest: Vec::new(), added: Vec::new(), due: began };
+        let mut hedge = Hedge::of_all(replicas, began);
         let is_survey = || latencies.reads.fetch_add(1, Ordering::Relaxed).is_multiple_of(SURVEY_INTERVAL);
         let is_moving = counted.quorum().is_changing();
         if required >= replicas.len()
@@ -111,8 +112,21 @@ impl Coordinator {
         hedge
     }
 
+    /// The same for the cells of a row; `None` if its replicas cannot meet the level.
+    pub(crate) fn hedge_row(
+        &self,
+        partition: PartitionId,
+        level: Level,
+        replicas: &[NodeId],
+        timeout: Duration,
+    ) -> Option<Hedge> {
+        let (_, required) = wanted(&self.placement, self.placement.replicas(partition), level, self.node).ok()?;
+        let counted = Counted::of(&self.placement, partition, level, self.node).ok()?;
+        Some(self.hedge(replicas, (&counted, required), timeout))
+    }
+
     /// Records a replica's reply to a read.
-    pub(super) fn note_answer(&self, hedge: &mut Hedge, from: NodeId) {
+    pub(crate) fn note_answer(&self, hedge: &mut Hedge, from: NodeId) {
         if let Some(place) = hedge.awaited.iter().position(|node| *node == from) {
             hedge.awaited.swap_remove(place);
             self.read_latencies.note(from, self.world.clock().now().saturating_since(hedge.began));
@@ -124,7 +138,7 @@ impl Coordinator {
     }
 
     /// The replicas that were not asked yet, which the caller now asks.
-    pub(super) fn widen(&self, hedge: &mut Hedge) -> Vec<NodeId> {
+    pub(crate) fn widen(&self, hedge: &mut Hedge) -> Vec<NodeId> {
         let now = self.world.clock().now();
         if hedge.due().is_some_and(|due| now >= due) {
             probe("coordinator: a slow read is hedged");
@@ -141,18 +155,23 @@ impl Coordinator {
 }
 
 impl Hedge {
+    /// A read that asks all of `replicas` at once.
+    pub(crate) fn of_all(replicas: &[NodeId], began: Instant) -> Self {
+        Self { began, awaited: replicas.to_vec(), rest: Vec::new(), added: Vec::new(), due: began }
+    }
+
     /// The replicas to ask at the beginning.
-    pub(super) fn first(&self) -> &[NodeId] {
+    pub(crate) fn first(&self) -> &[NodeId] {
         &self.awaited
     }
 
     /// When to ask the other replicas; `None` if there are none.
-    pub(super) fn due(&self) -> Option<Instant> {
+    pub(crate) fn due(&self) -> Option<Instant> {
         (!self.rest.is_empty()).then_some(self.due)
     }
 
     /// Whether no further answer can come without asking the other replicas.
-    pub(super) fn is_exhausted(&self) -> bool {
+    pub(crate) fn is_exhausted(&self) -> bool {
         self.awaited.is_empty() && !self.rest.is_empty()
     }
 

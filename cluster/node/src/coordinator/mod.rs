@@ -74,6 +74,7 @@ use direct::Direct;
 pub(crate) use drive::{Late, LateWrite};
 use fail_fast::{Wanted, in_vain};
 pub(crate) use health::Obstacles;
+pub(crate) use hedging::Hedge;
 pub(crate) use inquiries::Inquiries;
 use outbox::Outbox;
 use quorum::Counted;

@@ -9,17 +9,19 @@
 //! A cell or tombstone that too few replicas hold is re-read individually, which writes it back. A reverse read first finds the rows and
 //! then reads them forwards. If one row exceeds a page, its paging token points into that row.
 
+mod gather;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
 use stormglass_world::{AnyClusterWorld, Clock, Instant, Limit, World, probe};
 
-use super::merge::{Answers, Behind, Merged, NodePage, decode_page, merge, stops};
+use super::merge::{Answers, Behind, Merged, merge, stops};
 use crate::Feature;
 use crate::cells::{Layout, Picked, Picker, Resume, Retention, Scopes, Selection};
 use crate::context::{NodeContext, Operation, Outcome, Target};
-use crate::coordinator::{Coordinator, Late, Through, Tried, join, wanted};
+use crate::coordinator::{Coordinator, Late, Through, Tried, wanted};
 use crate::limits::MAX_SCAN_ROWS;
 use crate::message::{CellsRequest, ReplicaRequest};
 use crate::metrics::Metrics;
@@ -470,77 +472,6 @@ impl CellReader<'_> {
             return Err(Error::invalid(ErrorCode::RowTooLarge, reason));
         }
         Ok(Resume { key: [row, &[0]].concat().into(), ..Resume::default() })
-    }
-
-    /// Collects responses until every partition of the section has a quorum.
-    async fn gather_cells(
-        &self,
-        section: &Section,
-        whole: bool,
-        terms: Terms,
-        newer_epoch: &mut Option<u64>,
-    ) -> Result<BTreeMap<NodeId, NodePage>, Error> {
-        let through = Through { placement: self.placement, level: terms.level, node: self.node };
-        let concerned = match section.partition {
-            Some(partition) => self.placement.concerned(partition).into_owned(),
-            None => self.placement.members().to_vec(),
-        };
-        let is_asked = |node: &NodeId| terms.level != Level::LocalQuorum || self.placement.is_near(*node, self.node);
-        let members: Vec<NodeId> = concerned.into_iter().filter(is_asked).collect();
-        let read = ReplicaCells {
-            selection: Some(section.selection.clone()),
-            partition: section.partition.map(|partition| u32::from(partition.0)),
-            now_micros: terms.now_micros,
-            whole,
-        };
-        let ask = CellsRequest { read, omits_values: terms.omits_values };
-        let mut exchange = self.coordinator.exchanges().open();
-        let mut allowance =
-            self.coordinator.reserve(ReplicaRequest::Cells(Box::new(ask)), members.len(), terms.deadline).await?;
-        let asked = self.world.clock().now();
-        allowance.ask(&exchange, &members);
-        let deadline = self.world.clock().sleep_until(terms.deadline);
-        tokio::pin!(deadline);
-        let mut pages = BTreeMap::new();
-        let mut refused = BTreeMap::new();
-        loop {
-            let (node, reply) = tokio::select! {
-                biased;
-                reply = exchange.reply() => reply,
-                () = &mut deadline => {
-                    let silent: Vec<NodeId> = members.iter().filter(|node| !pages.contains_key(*node)).copied().collect();
-                    let silent = join(&silent);
-                    let reason = format!("timed out waiting for {silent}, which some cells need for a quorum; try a \
-                        lower consistency level");
-                    return Err(Error::unknown(ErrorCode::Timeout, reason));
-                }
-            };
-            self.coordinator.watch_clock(node, &reply, asked);
-            if reply.newer_epoch > self.placement.epoch() {
-                *newer_epoch = Some(reply.newer_epoch);
-                let reason = format!("the coordinator has not received epoch {} yet; try again", reply.newer_epoch);
-                return Err(Error::not_applied(ErrorCode::Unavailable, reason));
-            }
-            if !allowance.suffices(&reply) {
-                allowance.ask_again(&exchange, node, &reply).await?;
-                continue;
-            }
-            match decode_page(reply) {
-                Ok(page) => {
-                    refused.remove(&node);
-                    pages.insert(node, page);
-                }
-                // If the request was duplicated, a page takes precedence over a refusal.
-                Err(reason) if !pages.contains_key(&node) => _ = refused.insert(node, reason),
-                Err(_) => {}
-            }
-            if section.partitions(self.placement).all(|partition| through.covers(partition, &pages)) {
-                return Ok(pages);
-            }
-            if pages.len() + refused.len() == members.len() {
-                return Err(through.refusal(&refused));
-            }
-        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Tests for merging the pages of replicas that disagree.
 
+use super::super::merge::NodePage;
 use super::*;
 use crate::cells::{Address, Family, Rows};
 use crate::metadata::{Kind, partitioner_of};
