@@ -75,7 +75,7 @@ struct Absence {
     read: Option<u32>,
     /// Whether a running node may have had it in memory.
     is_doubtful: bool,
-    /// The row that a fault removed at this moment.
+    /// The row that a fault removed at this moment, if it accounted for the write.
     removed: Option<Stored>,
 }
 
@@ -135,12 +135,7 @@ impl<'h> Losses<'h> {
 
     fn is_missing(&self, writes: &Writes<'_>, write: &Operation, state: &KeyState, at_micros: u64) -> bool {
         let log = self.sources.logs.get(&write.key);
-        let accounts_for_it = |row: &Stored| {
-            let versions = row.version.zip(self.sources.versions.get(&write.id));
-            let is_older = writes.model == Model::LastWriteWins && versions.is_some_and(|(held, own)| held < *own);
-            self.holds(row, write)
-                || (!is_older && writes.presence(write, &row.values, at_micros) >= Presence::Possible)
-        };
+        let accounts_for_it = |row: &Stored| self.accounts_for(row, writes, write, at_micros);
         let may_be_purged = log.and_then(|log| log.purged_micros).is_some_and(|micros| micros <= at_micros);
         if state.copies.values().any(accounts_for_it) || (may_be_purged && accounts_for_it(&Stored::default())) {
             return false;
@@ -157,6 +152,13 @@ impl<'h> Losses<'h> {
         // Only its acknowledgement was still in flight.
         state.destroyed.as_ref().is_some_and(|(_, row)| self.holds(row, write))
             && !log.is_some_and(|log| log.has_store_within(at_micros, acknowledged))
+    }
+
+    /// Whether a row is that of the write, or may have replaced it.
+    fn accounts_for(&self, row: &Stored, writes: &Writes<'_>, write: &Operation, at_micros: u64) -> bool {
+        let versions = row.version.zip(self.sources.versions.get(&write.id));
+        let is_older = writes.model == Model::LastWriteWins && versions.is_some_and(|(held, own)| held < *own);
+        self.holds(row, write) || (!is_older && writes.presence(write, &row.values, at_micros) >= Presence::Possible)
     }
 
     /// Whether a row is that of this very write.
@@ -182,13 +184,16 @@ impl<'h> Losses<'h> {
             let state = states.entry(&write.key).or_insert_with(|| state_of(&write.key));
             // The write may have been overwritten before its disk went away. Then only the newer row can return.
             let removed = earlier.first().and_then(|first| first.removed.as_ref());
-            let has_returned = |row: &Stored| self.holds(row, write) || (removed == Some(row) && !missing.contains(id));
+            let has_returned = |row: &Stored| self.holds(row, write) || removed == Some(row);
             !state.keepers.iter().filter_map(|node| state.copies.get(node)).any(has_returned)
         });
         for id in missing {
-            let state = state_of(&self.operation(id).key);
+            let write = self.operation(id);
+            let state = state_of(&write.key);
             let is_doubtful = is_corrupt_node_running && state.corruption.is_some();
+            let writes = &self.keys[write.key.as_str()].writes;
             let removed = state.destroyed.map(|(_, row)| row);
+            let removed = removed.filter(|row| self.accounts_for(row, writes, write, at_micros));
             absences.entry(id).or_default().push(Absence { at_micros, read: None, is_doubtful, removed });
         }
         self.absences = absences;

@@ -75,6 +75,23 @@ fn a_write_must_be_on_some_disk_once_it_is_acknowledged() {
 }
 
 #[test]
+fn only_a_row_that_replaced_a_write_brings_it_back_with_its_disk() {
+    // The third write ends the obligation of the second, to which the first is concurrent or earlier.
+    for (second_micros, expected) in [(5, 0), (100, 1)] {
+        let case = case(Model::Linearizable, &[(0, "v1"), (second_micros, "v2"), (300, "v3")]).ending_with(Some("v3"));
+        let Case { model, history, rewrites, clocks, last } = &case;
+        let versions = &Default::default();
+        let logs = &Default::default();
+        let mut losses = Losses::new(Sources { model: *model, history, rewrites, clocks, versions, logs });
+        for (at_micros, state) in [(200, destroyed(Cause::Detectable, "v1", &[])), (400, on(&[(1, "v1"), (2, "v3")]))] {
+            let missing = losses.missing(at_micros, |_| state.clone());
+            losses.observe(at_micros, missing, false, |_| state.clone());
+        }
+        assert_eq!(losses.close(last, &[]).0.anomalies.len(), expected);
+    }
+}
+
+#[test]
 fn a_later_write_does_not_hide_a_loss() {
     let case = case(Model::LastWriteWins, &[(0, "v1"), (100, "v2")]).ending_with(Some("v2"));
     assert_eq!(case.result(&[(50, on(&[])), (150, on(&[(1, "v2")]))]), LOST);
