@@ -169,6 +169,8 @@ pub struct Machine {
     idle_ticks: u32,
     /// The randomized election timeout; 0 until chosen.
     patience_ticks: u32,
+    /// After this many idle ticks, a candidate that was rejected may try again.
+    retry_ticks: Option<u32>,
     changed: Changed,
     outputs: Outputs,
 }
@@ -213,6 +215,7 @@ impl Machine {
             incoming: None,
             idle_ticks: 0,
             patience_ticks: 0,
+            retry_ticks: None,
             changed: Changed::default(),
             outputs: Outputs::default(),
         }
@@ -406,7 +409,9 @@ impl Machine {
 
     /// Resets the election timer.
     fn rest(&mut self) {
-        (self.idle_ticks, self.patience_ticks) = (0, 0);
+        self.idle_ticks = 0;
+        self.patience_ticks = 0;
+        self.retry_ticks = None;
     }
 
     /// Whether this node leads, or heard from a leader within the minimum election timeout.

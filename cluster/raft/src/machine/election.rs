@@ -37,8 +37,8 @@ impl Machine {
             self.patience_ticks = least + rng.below(u64::from(least)) as u32;
         }
         self.idle_ticks += 1;
-        let is_rejected = matches!(&self.role, Role::Candidate(votes) if votes.values().any(|is_granted| !is_granted));
-        if self.idle_ticks >= self.patience_ticks || (is_rejected && rng.chance(1, SPLIT_TICKS)) {
+        let may_retry = self.retry_ticks.is_some_and(|ticks| self.idle_ticks > ticks);
+        if self.idle_ticks >= self.patience_ticks || (may_retry && rng.chance(1, SPLIT_TICKS)) {
             self.pre_campaign();
         } else if self.idle_ticks.is_multiple_of(REPEAT_TICKS) {
             self.request_votes(false);
@@ -154,13 +154,20 @@ impl Machine {
         if is_granted {
             probe("raft: a vote is granted");
             self.set_hard_state(HardState { term, vote: Some(from) });
-            self.rest();
+            // The repeats of a candidate that hears no reply must not delay the next election.
+            if vote.is_none() {
+                self.rest();
+            }
         }
         self.reply(from, MessageBody::Voted { is_granted });
     }
 
     pub(super) fn count_vote(&mut self, from: NodeId, is_granted: bool) {
         let Role::Candidate(votes) = &mut self.role else { return };
+        if !is_granted {
+            // A grant needs a sync, and so may take twice as long as a rejection.
+            self.retry_ticks.get_or_insert(2 * self.idle_ticks + 1);
+        }
         votes.insert(from, is_granted);
         let votes = votes.clone();
         let membership = self.log.membership().0;
@@ -176,6 +183,7 @@ impl Machine {
     fn lead(&mut self) {
         probe("raft: a candidate becomes the leader");
         self.role = Role::Leader(Leadership::default());
+        self.retry_ticks = None;
         self.leader = Some(self.id);
         self.incoming = None;
         self.meet_members();
