@@ -107,7 +107,7 @@ impl AntiEntropy {
                 }
                 let leads = self.leads(&coordinator, partition, &mut heard).await;
                 if !leads && !self.repairs.is_hasty((keyspace, partition)) {
-                    self.repairs.forget(keyspace, partition);
+                    self.repairs.is_led_by_another(keyspace, partition);
                     break;
                 }
                 let deadline = self.context.world.clock().now() + PROBE_TIMEOUT;

@@ -143,10 +143,15 @@ impl Repairs {
         state.passes.insert((keyspace, partition), pass);
     }
 
-    /// Drops the state of a partition that this node need not repair.
+    /// Drops the state of a partition whose keyspace is gone.
     pub(super) fn forget(&self, keyspace: u32, partition: PartitionId) {
+        self.state().hasty.remove(&(keyspace, partition));
+        self.is_led_by_another(keyspace, partition);
+    }
+
+    /// A partition that has just become urgent stays so.
+    pub(super) fn is_led_by_another(&self, keyspace: u32, partition: PartitionId) {
         let mut state = self.state();
-        state.hasty.remove(&(keyspace, partition));
         state.passes.remove(&(keyspace, partition));
         state.unverified_since_micros.remove(&(keyspace, partition));
     }
@@ -255,7 +260,7 @@ mod tests {
         };
         assert_eq!(repairs.verified_until_micros(), None);
         assert_eq!([note(0, 10, 0), note(0, 20, 0), note(1, 30, 28), note(0, 40, 38)], [10, 10, 10, 28].map(Some));
-        repairs.forget(1, PartitionId(1));
+        repairs.is_led_by_another(1, PartitionId(1));
         assert_eq!(repairs.verified_until_micros(), Some(38));
     }
 
@@ -263,6 +268,8 @@ mod tests {
     fn a_partition_of_a_dropped_keyspace_is_no_longer_behind() {
         let repairs = Repairs::default();
         repairs.hasten([(1, PartitionId(0))].into_iter());
+        repairs.is_led_by_another(1, PartitionId(0));
+        assert_eq!(repairs.hasty(), 1);
         repairs.forget(1, PartitionId(0));
         assert_eq!(repairs.hasty(), 0);
     }
