@@ -29,6 +29,10 @@ use crate::world::NodeId;
 /// The window in which hints are batched into one write.
 const BATCH_WINDOW: Duration = Duration::from_millis(20);
 
+/// The first and the longest wait before unreadable hints are loaded again.
+const LOAD_BACKOFF_MIN: Duration = Duration::from_millis(50);
+const LOAD_BACKOFF_MAX: Duration = Duration::from_secs(2);
+
 /// The interval between checks for targets that are back up.
 const REPLAY_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -55,11 +59,17 @@ impl Worker for HintWriter {
         if self.context.world.buggify().fires_one_in(2, "a node remembers little of what others miss") {
             self.hints.keep_within(1 << 10);
         }
-        let Err(error) = self.hints.load(&self.context.db()).await else { return Next::Continue };
-        probe("hints: stored hints cannot be read");
-        tracing::warn!("cannot read the stored hints ({error}); until a restart, missed writes are left to repair");
-        self.hints.keep_within(0);
-        Next::Stop
+        // A corrupt table is healed in the background, and other read errors may pass.
+        let mut backoff = LOAD_BACKOFF_MIN;
+        while let Err(error) = self.hints.load(&self.context.db()).await {
+            probe("hints: stored hints cannot be read");
+            report_failure(&self.context, "loading the stored hints", &error);
+            self.hints.set_suspended(true);
+            self.context.sleep(backoff).await;
+            backoff = (2 * backoff).min(LOAD_BACKOFF_MAX);
+        }
+        self.hints.set_suspended(false);
+        Next::Continue
     }
 
     async fn step(&mut self) -> Next {

@@ -82,6 +82,9 @@ struct Queues {
     waiting_bytes: u64,
     /// The sequence number of the last hint written.
     last: u64,
+    /// The first stored hint that `load` has not counted yet.
+    loaded_until: Option<Bytes>,
+    is_suspended: bool,
 }
 
 /// Hint accounting for one target node.
@@ -116,11 +119,16 @@ impl Hints {
         self.room_bytes.store(bytes, Ordering::Relaxed);
     }
 
+    /// While suspended, only the partitions of missed writes are recorded.
+    fn set_suspended(&self, is_suspended: bool) {
+        self.lock().is_suspended = is_suspended;
+    }
+
     /// Buffers a hint for `node`. Returns false if a limit was reached and only the partition was recorded.
     pub(crate) fn note(&self, node: NodeId, partition: PartitionId, hint: Hint) -> bool {
         let mut queues = self.lock();
         let bytes = hint.bytes();
-        let has_room = queues.waiting_bytes + bytes <= WAITING_BYTES_MAX.get();
+        let has_room = !queues.is_suspended && queues.waiting_bytes + bytes <= WAITING_BYTES_MAX.get();
         let queue = queues.of.entry(node).or_default();
         if !has_room || queue.bytes + bytes > self.room_bytes.load(Ordering::Relaxed) {
             probe("hints: there is no room for a hint");
@@ -147,13 +155,13 @@ impl Hints {
         missed.map(|(node, queue)| (*node, queue.bytes)).collect()
     }
 
-    /// Rebuilds the accounting from the stored hints at startup.
+    /// Rebuilds the accounting from the stored hints at startup. After a failure, the next call continues where this one stopped.
     pub(crate) async fn load(&self, db: &Db<AnyWorld>) -> Result<(), engine::Error> {
-        let mut from = Bound::Included(system_key(NAME));
+        let mut from = self.lock().loaded_until.clone().unwrap_or_else(|| system_key(NAME));
         let until = Bound::Excluded(system_key(b"hint0"));
         loop {
             let limits = ScanLimits { entries: usize::MAX, bytes: 1 << 20 };
-            let page = db.scan((from, until.clone()), limits, &db.snapshot()).await?;
+            let page = db.scan((Bound::Included(from), until.clone()), limits, &db.snapshot()).await?;
             let mut queues = self.lock();
             for (name, entry) in &page.entries {
                 let Some((node, number)) = read_name(name) else { continue };
@@ -161,9 +169,9 @@ impl Hints {
                 queues.of.entry(node).or_default().bytes += bytes;
                 queues.last = queues.last.max(number);
             }
-            drop(queues);
             let Some(next) = page.next else { return Ok(()) };
-            from = Bound::Included(next);
+            queues.loaded_until = Some(next.clone());
+            from = next;
         }
     }
 

@@ -1,7 +1,6 @@
 name: "generated from seed 11400186"
 about: >-
-  One short read at startup fails the loading of the stored hints. The node then keeps no hint until its next restart, and the
-  calm phase finds that. `HintWriter::start` does not retry.
+  One short read at startup failed the loading of the stored hints, and the node kept no hint until its next restart. The load is now retried.
 seed: 11400186
 generated: true
 cluster: { nodes: 2, replication: 2, partitions: 2, durability: none, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
