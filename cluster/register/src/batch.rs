@@ -54,7 +54,7 @@ pub fn is_observation(ended: &Option<Ended>) -> bool {
     !matches!(ended, None | Some(Ended::Blocked(_)))
 }
 
-/// Decides what to propose under `ballot`.
+/// Decides what to propose under `ballot`, which must satisfy [`Newest::has_room_below`].
 pub fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> Decision {
     let mut receipts = Receipts::of(newest.row);
     let (steps, versions) = evaluate(proposers, ballot, newest, &receipts);
@@ -162,9 +162,8 @@ fn evaluate(
 ) -> (SmallVec<[Step; 1]>, u64) {
     // No client can know a version from this batch yet, so any of them fails a condition.
     let mut state = State::new(newest, ballot, 0);
+    let versions = newest.versions_up_to(ballot);
     let Newest { row: newest, has_expired, staged_has_expired, .. } = newest;
-    // The versions must exceed that of the newest row.
-    let versions = ballot.stamp.time.saturating_sub(newest.map_or(0, |row| row.row.stamp.time));
     let versions = versions.saturating_sub((has_expired || staged_has_expired).into());
     let count = usize::try_from(versions).unwrap_or(usize::MAX).clamp(1, BATCH_MAX.get());
     let mut bytes = 0;
@@ -321,6 +320,17 @@ mod tests {
         let mut proposers = [add(None), add(None), add(None)];
         let decision = decide(&mut proposers.each_mut(), ballot(102), Some(&first_row()), true);
         assert_eq!(describe(&decision), ["made 101", "made 102"]);
+    }
+
+    #[test]
+    fn an_expiry_and_the_next_write_each_need_a_version_above_the_previous_row() {
+        let row = first_row();
+        let expired = Newest { row: Some(&row), has_expired: true, feed: Some(7), ..Newest::default() };
+        assert_eq!([100, 101, 102].map(|time| expired.has_room_below(ballot(time))), [false, false, true]);
+        assert!(Newest { has_expired: false, ..expired }.has_room_below(ballot(101)));
+        let row = super::decide(&mut [&mut add(None), &mut add(None)], ballot(102), expired).row.unwrap();
+        let versions = Vec::from_iter(row.outbox(7).changes(None).iter().map(|change| change.version().time));
+        assert_eq!(versions, [101, 102]);
     }
 
     #[test]

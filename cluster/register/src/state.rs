@@ -20,6 +20,20 @@ pub struct Newest<'r> {
     pub feed: Option<u32>,
 }
 
+impl Newest<'_> {
+    /// Whether enough versions lie between this row and `ballot` for one request, and for an expiry that precedes it.
+    /// Otherwise the batch needs a higher ballot.
+    pub fn has_room_below(&self, ballot: Ballot) -> bool {
+        let may_expire = self.has_expired || self.staged_has_expired;
+        !may_expire || self.versions_up_to(ballot) >= 2
+    }
+
+    /// How many versions of the ballot's node certainly exceed those of the row.
+    pub(crate) fn versions_up_to(&self, ballot: Ballot) -> u64 {
+        ballot.stamp.time.saturating_sub(self.row.map_or(0, |row| row.row.stamp.time))
+    }
+}
+
 #[derive(Debug, Clone)]
 pub(crate) struct State {
     pub(crate) current: Current,

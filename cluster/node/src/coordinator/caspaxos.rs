@@ -16,20 +16,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use smallvec::SmallVec;
 use stormglass_world::{Clock, Instant, World, probe};
 
+use super::batches::{above_batch, answer, applied, decide};
 use super::fail_fast::{Wanted as Asked, in_vain};
 use super::inquiries::INTERVAL_MAX;
 use super::leaderships::Led;
-use super::proposal_queue::{Pending, Place, Terms, Turn, WAITING_MAX};
+use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
 use super::vote_failures::{hidden_by_other_writes, not_its_turn, refused, timed_out};
 use super::votes::Votes;
 use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Nodes, Tried, majority};
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
-use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Newest, Proposer, Resolution, Standing, Wanted};
+use crate::register::{self, Ballot, Decision, Ended, Newest, Proposer, Resolution, Standing, Wanted};
 use crate::replica_set::Configuration;
 use crate::versioning::{Intent, ReadRow, RequestId, Stamp};
 use crate::wire::ReplicaVote;
@@ -482,6 +482,11 @@ impl Coordinator {
         let staged = held.and_then(ReadRow::intent).and_then(Intent::value);
         let staged_has_expired = staged.is_some_and(|value| self.has_expired(&agreement.key, value.expires));
         let newest = Newest { row: held, is_chosen, has_expired, staged_has_expired, feed: agreement.feed };
+        if !newest.has_room_below(ballot) {
+            probe("paxos: a ballot has no version left for an expiry");
+            agreement.ahead = agreement.ahead.max(Some(above_batch(ballot.stamp)));
+            return Round::Beaten;
+        }
         let (batch, Decision { row, results }) =
             decide(&waiting, (self.placement.epoch(), agreement.level), ballot, newest);
         let Some(row) = row else {
@@ -559,42 +564,4 @@ impl Coordinator {
         let votes = self.gather_votes(ReplicaRequest::Vote(prepare), agreement, (asking, majority), report).await?;
         Ok(Prepared::of(Ballot::new(epoch, stamp), &votes, asking))
     }
-}
-
-/// A stamp that leaves space above `stamp` for the versions of a batch.
-pub(super) fn above_batch(stamp: Stamp) -> Stamp {
-    Stamp { time: stamp.time.saturating_add(BATCH_MAX.get() as u64), ..stamp }
-}
-
-/// Decides for those of the `waiting` requests that are still there and fit the ballot, and returns them. The first always does.
-fn decide<'w>(
-    waiting: &'w [Arc<Pending>],
-    terms: Terms,
-    ballot: Ballot,
-    newest: Newest<'_>,
-) -> (SmallVec<[&'w Pending; 1]>, Decision) {
-    let lent = waiting.iter().filter_map(|pending| Some((&**pending, pending.lend(terms)?)));
-    let (batch, mut proposers): (SmallVec<_>, SmallVec<[Proposer; 1]>) = lent.unzip();
-    let decision = register::decide(&mut proposers.iter_mut().collect::<SmallVec<[_; 1]>>(), ballot, newest);
-    batch.iter().zip(proposers).for_each(|(pending, proposer): (&&Pending, _)| pending.give_back(proposer));
-    (batch, decision)
-}
-
-/// The requests that a batch applies, as opposed to those that find their receipt in `newest`.
-fn applied(batch: &[&Pending], results: &[Option<Ended>], newest: Option<&ReadRow>) -> impl Iterator<Item = RequestId> {
-    let before = newest.map(|row| row.row.stamp);
-    let is_new = move |ended: &Option<Ended>| matches!(ended, Some(Ended::Made(version, _)) if Some(*version) > before);
-    batch
-        .iter()
-        .zip(results)
-        .filter(move |(_, ended)| is_new(ended))
-        .filter_map(|(pending, _)| pending.state().proposer.id)
-}
-
-/// Returns the result of the batch's first request, and delivers the others.
-fn answer(batch: &[&Pending], results: Vec<Option<Ended>>, report: &ConsistencyReport) -> Option<Ended> {
-    let mut results = batch.iter().zip(results);
-    let (_, own) = results.next().expect("a batch includes the request that proposes it");
-    results.for_each(|(pending, ended)| pending.answer(ended, report));
-    own
 }

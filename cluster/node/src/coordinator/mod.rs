@@ -12,6 +12,7 @@
 mod agendas;
 mod allowance;
 mod availability;
+mod batches;
 mod caspaxos;
 mod clocks;
 mod congestion;

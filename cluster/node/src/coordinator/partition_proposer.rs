@@ -13,7 +13,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use stormglass_world::{Clock, World, probe};
 
-use super::caspaxos::{Agreement, Asking, Prepared, Round, above_batch};
+use super::batches::above_batch;
+use super::caspaxos::{Agreement, Asking, Prepared, Round};
 use super::leaderships::{Led, Seat};
 use super::vote_failures::not_its_turn;
 use super::{ConsistencyReport, Coordinator, majority};

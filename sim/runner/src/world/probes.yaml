@@ -194,6 +194,7 @@
 "metadata: an epoch begins for a hand-over": 5405
 "metadata: an epoch fences only some partitions": 390
 "metadata: the log is discarded for a new disk id": 19
+"paxos: a ballot has no version left for an expiry": "it is too rare: a value must expire between two ballots of a node whose clock is behind"
 "paxos: a ballot is preempted": 3201
 "paxos: a ballot reaches its deadline": 1909
 "paxos: a claim for a partition fails": 3150
