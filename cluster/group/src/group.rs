@@ -11,6 +11,7 @@
 //! the outcome is `unknown`.
 
 mod elections;
+mod forwarding;
 mod identity;
 mod keyspaces;
 mod moves;
@@ -29,21 +30,19 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use engine::Db;
 use serde::de::DeserializeOwned;
 use stormglass_metadata::command::{Request, Response};
-use stormglass_metadata::compat::{decode_request, decode_response, encode_request, encode_response};
+use stormglass_metadata::compat::{decode_request, encode_response};
 use stormglass_metadata::{Answer, Founding, GroupStatus, Keyspace, Keyspaces, Kind, PLACEMENT_PREFIX};
 use stormglass_protocol::access::Principals;
-use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::outcome::{Cause, Error, ErrorCode};
 use stormglass_protocol::ring::Placement;
 use stormglass_protocol::rpc::{Exchanges, Lineage};
 use stormglass_protocol::wire::{self, GroupMessage, MetadataAsk, MetadataReply};
 use stormglass_raft::Stored;
 use stormglass_world::any::BoxFuture;
-use stormglass_world::{
-    AnyClusterWorld, AnyWorld, Clock, ClusterWorld, Delivery, Instant, Lane, Network, NodeId, Peer, Tasks, World, probe,
-};
+use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Instant, NodeId, Tasks, World, probe};
 use tokio::sync::{Notify, mpsc, oneshot};
 
+use self::forwarding::{LeaderLatency, PATIENCE};
 use super::founding::begin;
 use super::member::{Caller, Event, Participant};
 use super::move_pacing::MovePacing;
@@ -51,9 +50,6 @@ use super::store::{Identity, OpenError, Store};
 
 /// Capacity of the member's inbox. When it is full, messages are dropped and requests rejected.
 const INBOX_EVENTS_MAX: usize = 4_096;
-
-/// Minimum timeout of a forwarded request. Each attempt waits for this or a third of the total timeout, whichever is longer.
-const PATIENCE: Duration = Duration::from_millis(500);
 
 /// Delay between retries, for example while there is no leader.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -86,6 +82,7 @@ struct Shared {
     /// Whether a request for a newer placement is in flight.
     is_learning: AtomicBool,
     exchanges: Exchanges<MetadataReply>,
+    leader_latency: LeaderLatency,
     /// Whether a configuration file lists the cluster's nodes. `waits_for` says why there is no cluster yet.
     has_file: AtomicBool,
     /// Until when requests wait for the bootstrap of a node that is alone in its file.
@@ -181,6 +178,7 @@ impl Group {
                 principals: ArcSwap::new(participant.metadata().principals().clone()),
                 is_learning,
                 exchanges,
+                leader_latency: LeaderLatency::default(),
                 has_file: AtomicBool::new(false),
                 addresses_sent: AtomicU64::new(0),
                 addresses_published: AtomicU64::new(0),
@@ -500,7 +498,7 @@ impl Group {
             loop {
                 let reply = match leader {
                     Some(leader) if leader != self.shared.node && !is_local => {
-                        self.forward(leader, &request, (number, since), timeout / 3).await
+                        self.forward_hedged(leader, &request, (number, since), timeout / 3).await
                     }
                     _ => tokio::select! {
                         biased;
@@ -555,34 +553,6 @@ impl Group {
             ));
         }
         answer.await.unwrap_or_else(|_| Response::Unknown("the metadata service on this node has stopped".to_string()))
-    }
-
-    async fn forward(
-        &self,
-        leader: NodeId,
-        request: &Request,
-        (number, since): ((u64, u64), u64),
-        patience: Duration,
-    ) -> Response {
-        let mut exchange = self.shared.exchanges.open();
-        let ask = MetadataAsk { request: encode_request(request.clone()), client: number.0, sequence: number.1, since };
-        let header = Header::new(exchange.number(), (self.placement().cluster(), 0))
-            .with_sender(self.shared.lineage.sender_state());
-        self.shared.world.network().send_with(
-            Peer::Node(leader),
-            Message::MetadataRequest(ask).encode(header),
-            Delivery::new(Lane::Control),
-        );
-        let clock = self.shared.world.clock();
-        let deadline = clock.sleep_until(clock.now() + patience.max(PATIENCE));
-        tokio::pin!(deadline);
-        let reply = tokio::select! {
-            biased;
-            (_, reply) = exchange.reply() => reply,
-            () = &mut deadline => return Response::Unknown(format!("{leader} did not respond")),
-        };
-        let unreadable = |error| Response::Unknown(format!("malformed response from {leader}: {error}"));
-        decode_response(&reply.reply).unwrap_or_else(unreadable)
     }
 }
 

@@ -176,6 +176,7 @@
 "manifest: an edit is retried on the reserve": 262
 "metadata: a change of a setting is shed": 4
 "metadata: a cluster is bootstrapped": 6028
+"metadata: a forwarded request is hedged": 1267
 "metadata: a member rejoins a recovered cluster": 2
 "metadata: a member stops because its state diverged": "It needs a forked Raft log, and no generated scenario rolls back enough voters for that. `sim/tests/full_runs/forks.rs` does."
 "metadata: a move waits for the end of an overload": 22
