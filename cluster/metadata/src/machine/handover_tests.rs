@@ -234,6 +234,22 @@ fn one_node_grows_to_three_replicas_and_shrinks_again() {
 }
 
 #[test]
+fn the_first_transaction_need_not_wait_until_a_new_member_owns_partitions() {
+    let mut log = Log::new(2, 2, SPEAK_VERSION);
+    let node = NodeId(3);
+    log.apply(Command::AddNode { node, address: "h:3".to_string() });
+    log.apply(Command::KnowDisk { node, disk: 1, instead_of: 0, speaks: SPEAK_VERSION });
+    log.apply(Command::Balance(crate::Balance { evenly: true, ..crate::Balance::default() }));
+    log.apply(log.metadata.next_step().unwrap());
+    let records = |log: &Log| log.metadata.keyspaces().get(crate::TRANSACTIONS).unwrap().replication;
+    log.apply(Command::EnableTransactions);
+    assert_eq!(records(&log), 2);
+    log.apply(Command::GiveUpMoving);
+    log.settle(0);
+    assert_eq!(records(&log), 3);
+}
+
+#[test]
 fn a_resize_is_cancelled_by_another_target_or_by_a_drop() {
     let mut log = Log::new(3, 3, SPEAK_VERSION);
     assert!(log.create(1));

@@ -194,7 +194,8 @@ impl Metadata {
 
     pub(super) fn enable_transactions(&mut self) -> Result<Done, Refused> {
         if self.keyspaces().get(TRANSACTIONS).is_none() {
-            self.create_internal(TRANSACTIONS, self.record_factor(|_, now| now))?;
+            // A new member may own no partition yet. `follow_replication` then raises the factor.
+            self.create_internal(TRANSACTIONS, self.highest_fitting_step(self.record_factor(|_, now| now)))?;
             // The nodes of a backup are in one epoch, and so agree on whether there are records to hold.
             self.scope_next_epoch(None);
             self.next_epoch();

@@ -238,13 +238,21 @@ impl Metadata {
 
     /// A new keyspace must also fit the owners that the step in progress leaves.
     pub(super) fn check_fits_step(&self, replication: usize) -> Result<(), Refused> {
+        match self.highest_fitting_step(replication) {
+            owners if owners < replication => Err(Refused::TooFewNodes(replication, owners)),
+            _ => Ok(()),
+        }
+    }
+
+    /// The highest factor up to `replication` that there are enough owners for, both before and after the step in progress.
+    pub(super) fn highest_fitting_step(&self, replication: usize) -> usize {
         if self.supports(Feature::RemovingDeadNodes)
             && let Some(Err(PlacementError::MoreReplicasThanNodes { members, .. })) =
                 self.placement().map(|placement| placement.of_keyspace(0, replication))
         {
-            return Err(Refused::TooFewNodes(replication, members));
+            return self.highest_fitting_step(members);
         }
-        Ok(())
+        replication
     }
 
     pub(super) fn new_keyspace_id(&mut self) -> Result<u32, Refused> {
