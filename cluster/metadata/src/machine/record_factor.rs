@@ -3,6 +3,8 @@
 //! A transaction must survive any node or zone that its keys survive. A factor cannot change while a node is down, so the records do
 //! not wait for a keyspace with three replicas. Nor do they follow one whose factor puts half of the replicas into one zone.
 
+use std::collections::BTreeSet;
+
 use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{DATA_KEYSPACE, Placement, preference_lists};
 
@@ -40,7 +42,9 @@ impl Metadata {
 /// The highest factor up to `wanted` at which every partition has a majority without any one zone.
 fn highest_tolerant(wanted: usize, placement: &Placement) -> Option<usize> {
     let zones = placement.arrangement().zones;
-    (TOLERANT..=wanted).rev().find(|factor| {
+    // A node that is receiving its first partitions owns none yet.
+    let owners = placement.owners().iter().collect::<BTreeSet<_>>().len();
+    (TOLERANT..=wanted.min(owners)).rev().find(|factor| {
         preference_lists(placement.owners(), placement.zones(), *factor).chunks(*factor).all(|replicas| {
             let in_zone = |zone| replicas.iter().filter(|node| zones.get(node) == Some(zone)).count();
             replicas.iter().filter_map(|node| zones.get(node)).all(|zone| 2 * in_zone(zone) < *factor)
