@@ -16,6 +16,9 @@ use xxhash_rust::xxh3::xxh3_128_with_seed;
 use super::{Outbox, ReadRow};
 
 /// Smaller values are always sent.
+pub const MEDIUM_BYTES_MIN: usize = 512;
+
+/// Smaller values are worth a digest only on full links.
 pub const VALUE_BYTES_MIN: Limit<usize> = Limit::new("bytes of a value that a digest replaces", 8 << 10, 1);
 
 /// Identifies a value within one request.
@@ -49,7 +52,7 @@ pub struct Elision {
 
 /// The large values of an encoded row, by their offsets in it.
 fn large_values(stored: &Bytes) -> BTreeMap<usize, Bytes> {
-    let least = VALUE_BYTES_MIN.get();
+    let least = VALUE_BYTES_MIN.get().min(MEDIUM_BYTES_MIN);
     let Some(Ok(row)) = (stored.len() >= least).then(|| ReadRow::decode(stored.clone())) else {
         return BTreeMap::new();
     };

@@ -16,6 +16,9 @@ use crate::world::{ClusterWorld, Network, NodeId, Peer};
 /// A forwarded write waits for a link on its way here, to read, to propose and to reply.
 const CROSSINGS: u32 = 4;
 
+/// On a fast link a queue is normal, and delays no vote by this much.
+const LINK_WAIT_MIN: Duration = Duration::from_millis(20);
+
 /// A write is repeated once, after this part of its timeout, if it has not used more than that. The pause is at most `REPEAT_PAUSE_MAX`.
 const REPEAT_ONE_IN: u32 = 8;
 const REPEAT_PAUSE_MAX: Duration = Duration::from_millis(100);
@@ -58,6 +61,12 @@ impl Coordinator {
     /// Whether requests or replies are waiting to be sent to a node that is up.
     pub(crate) fn has_queue(&self, node: NodeId) -> bool {
         node != self.node && !self.is_avoided(node) && self.world.network().queued_bytes(Peer::Node(node)) > 0
+    }
+
+    /// Records how long a quorum of `replicas` has taken to vote.
+    pub(super) fn note_vote(&self, replicas: &[NodeId], took: Duration) {
+        self.vote_latency.note(took);
+        self.flow().row_sizes.note_vote(took >= LINK_WAIT_MIN && self.is_congested(replicas));
     }
 
     /// Whether queues, and not distance, would take the time that is left.

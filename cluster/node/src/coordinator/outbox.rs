@@ -14,7 +14,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_model::versioning::digests::{KnownValues, elide};
+use stormglass_model::versioning::digests::{KnownValues, VALUE_BYTES_MIN, elide};
 use stormglass_world::{Clock, Delivery, Instant, Lane, World, linger, probe};
 
 use crate::Feature;
@@ -91,7 +91,7 @@ impl Outbox {
             // Every first write of a key under a partition promise begins with such a read.
             ReplicaRequest::Claim(Claim { is_first: false, .. }) => {
                 placement.supports(Feature::BatchedClaims)
-                    && !self.replica.flow().row_sizes.are_large(placement.keyspace())
+                    && !self.replica.flow().row_sizes.repay_digests(placement.keyspace())
             }
             _ => request.is_batchable() && placement.supports(Feature::ReplicaBatches),
         }
@@ -107,7 +107,8 @@ impl Outbox {
         deadline: Instant,
     ) -> bool {
         let ReplicaRequest::Vote(accept @ ReplicaVote { row: Some(_), .. }) = request else { return false };
-        if to == [self.node] || !self.replica.placement().supports(Feature::ValueDigests) {
+        let is_worthwhile = base.len() >= VALUE_BYTES_MIN.get() || self.replica.flow().row_sizes.has_full_links();
+        if !is_worthwhile || to == [self.node] || !self.replica.placement().supports(Feature::ValueDigests) {
             return false;
         }
         let known = KnownValues::of([base], number).digests();
@@ -141,7 +142,7 @@ impl Outbox {
     /// The request that finds, in the own replica, the large values that others would return for this one.
     fn own_read(&self, to: &[NodeId], request: &ReplicaRequest) -> Option<ReplicaRequest> {
         let placement = self.replica.placement();
-        let is_worthwhile = self.replica.flow().row_sizes.are_large(placement.keyspace()) && to != [self.node];
+        let is_worthwhile = self.replica.flow().row_sizes.repay_digests(placement.keyspace()) && to != [self.node];
         if !is_worthwhile || !placement.supports(Feature::ValueDigests) {
             return None;
         }

@@ -59,7 +59,7 @@ impl Coordinator {
             match votes.tally((asking.configuration(), required)).standing() {
                 Standing::Enough => {
                     votes.trim(report);
-                    self.vote_latency.note(clock.now().saturating_since(votes.sent));
+                    self.note_vote(&asking.nodes, clock.now().saturating_since(votes.sent));
                     return Ok(votes);
                 }
                 Standing::InVain if votes.is_beaten => return Err(Round::Beaten),
