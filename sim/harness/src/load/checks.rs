@@ -59,6 +59,8 @@ pub struct Subject<'s> {
     pub duration_micros: u64,
     pub per_second: u64,
     pub timeout_micros: u64,
+    /// Whether the system moves data during the run, with or without the faults.
+    pub rebalances: bool,
     pub record: &'s LoadRecord,
     pub run_twin: &'s dyn Fn(Twin) -> LoadRecord,
 }
@@ -226,6 +228,11 @@ impl Subject<'_> {
         let control = Tally::of(twin.attempts.iter().filter(counts)).into_control()?;
         twin.check_room(&during)?;
         let own = Tally::of(self.record.attempts.iter().filter(counts));
+        // A fault delays a rebalance, maybe into this period. If it saturates the twin too, only a collapse is due to the fault.
+        let length = during.end - during.start;
+        let mut earlier = (0..during.start).step_by(SECOND as usize).map(|start| start..start + length);
+        let is_move_saturating = self.rebalances && earlier.any(|period| twin.check_room(&period).is_err());
+        let percent_min = if is_move_saturating { 50 } else { 95 };
         let what = format!(
             "goodput stays low: {} operations succeed, against {} in the twin,",
             own.completed, control.completed
@@ -233,7 +240,7 @@ impl Subject<'_> {
         Ok(Finding {
             observed: format!("{}% of the twin", own.completed * 100 / control.completed.max(1)),
             examined: own.all,
-            violation: (own.completed * 100 < control.completed * 95).then_some((what, during)),
+            violation: (own.completed * 100 < control.completed * percent_min).then_some((what, during)),
         })
     }
 

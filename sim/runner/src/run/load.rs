@@ -96,6 +96,7 @@ pub(super) fn judge(plan: &Scenario, seed: u64, record: &LoadRecord) -> (Vec<Exp
         duration_micros: plan.workload.duration_micros,
         per_second: plan.workload.operations_per_second,
         timeout_micros: plan.cluster.coordinator_timeout_micros.min(plan.workload.client_timeout_micros),
+        rebalances: plan.operator.joins_micros.is_some(),
         record,
         run_twin: &run_twin,
     };

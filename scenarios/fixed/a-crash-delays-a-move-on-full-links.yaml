@@ -1,0 +1,34 @@
+name: "generated from seed 11600365"
+about: >-
+  A crash delayed a rebalance that fills the links, and `recovery` blamed the crash for its cost. The check now looks at the twin's own rebalance, and rows of 1 kB get digests on full links.
+seed: 11600365
+generated: true
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 1.656679s }
+network: { latency: { median: 500us, p99: 25ms }, loss: 0%, duplicate: 0% }
+disk: { latency: 500us, survival: random }
+workload:
+  clients: 12
+  duration: 10s
+  timeout: 2s
+  consistency: { read: quorum, write: quorum, delete: quorum }
+  target: registers
+  compressible: false
+  rate: 50/s
+  keys: { count: 128, distribution: { zipf: 0.5 } }
+  mix: { read: 20, write: 80, delete: 0 }
+  value_bytes: 800..1200
+  coordinators: any
+machines: [{ link: 100000B/s, ordered: true }]
+faults:
+  - { at: 1s, crash: { node: any, power: lost, down: 2s } }
+expect:
+  lost_writes: 0
+  ever_lost_writes: 0
+  stale_reads: 0
+  monotonic_reads: 0
+  linearizable: true
+  converged: true
+  recovery: 5s
+  recovers_within: 4s
+at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }
