@@ -169,7 +169,7 @@ struct Proposal<'a, F> {
     /// Whether a write may get a new id if the key's ballots are ahead of the clock.
     may_renumber: bool,
     renumbered: Option<Numbered>,
-    /// The time spent on the intents of other transactions.
+    /// The time until it passed the last intent of another transaction. The ballots that met an intent were in vain.
     waited: Duration,
 }
 
@@ -208,19 +208,20 @@ impl<F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Proposal<'_, F> {
             let Reported { result, report, .. } = context.detach(outcome);
             let obstacle = result.expect("it was just matched");
             let is_intent = !matches!(obstacle, Ended::Blocked(None));
-            let began = context.world.clock().now();
             let passing = intents::pass(context, (self.target, &self.key), obstacle, &mut approach, self.deadline);
-            let result = match passing.await {
+            let passed = passing.await;
+            if is_intent {
+                let left = self.deadline.saturating_since(context.world.clock().now());
+                self.waited = self.target.timeout.saturating_sub(left);
+            }
+            let result = match passed {
                 Ok(ControlFlow::Break(current)) => Ok(Ended::Holds(current)),
                 Ok(ControlFlow::Continue(resolution)) => {
-                    if is_intent {
-                        self.waited += context.world.clock().now().saturating_since(began);
-                    }
                     self.agreement.resume(resolution);
                     later = Some(self.target.until(context, self.deadline));
                     continue;
                 }
-                Err(failure) => Err(self.agreement.failed(failure)),
+                Err(failure) => Err(blame_contention(self.agreement.failed(failure), self.waited, self.target.timeout)),
             };
             return Outcome { completed: Reported::new(result, report), follow_up: None };
         }
