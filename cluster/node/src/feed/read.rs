@@ -4,6 +4,7 @@
 
 use engine::world::{Instant, probe};
 use prost::Message;
+use tokio::sync::Notify;
 
 use super::Cursor;
 use super::barrier::Barrier;
@@ -100,15 +101,37 @@ pub(crate) async fn read(
     let shards = in_turn(shards, &after);
     let page = FeedPage { changes: Vec::new(), next: after, is_at_end: true, is_built: settings.is_built };
     let reader = RunReader { context, feed, may_lag: request.skips_barrier, limit };
-    let page = fill(&reader, page, &shards).await?;
     let has_barrier = context.coordinator().placement().supports(Feature::FeedBarrier) && !request.skips_barrier;
-    if !page.is_at_end || !has_barrier {
-        return Ok(page);
+    let looks_idle = Notify::new();
+    if !has_barrier {
+        return fill(&reader, page, (&shards, SHARDS_AT_ONCE), &looks_idle).await;
     }
-    let rows = Store::numbered(context, placement.keyspace(), Some(deadline)).await?.ok_or_else(gone)?;
-    match Box::pin(Barrier { context, rows, feed: reader.feed.id(), shard, deadline }.pass()).await {
-        Ok(true) => fill(&reader, page, &shards).await,
-        Err(error) if page.changes.is_empty() => Err(error),
+    let mut barrier = Box::pin(async {
+        looks_idle.notified().await;
+        let rows = Store::numbered(context, placement.keyspace(), Some(deadline)).await?.ok_or_else(gone)?;
+        Barrier { context, rows, feed: reader.feed.id(), shard, deadline }.pass().await
+    });
+    // The barrier begins after the first round without changes. If it passes early, one reading of the other shards is enough.
+    let mut first = Box::pin(fill(&reader, page.clone(), (&shards, SHARDS_AT_ONCE), &looks_idle));
+    let (page, passed) = tokio::select! {
+        biased;
+        page = &mut first => {
+            let page = page?;
+            if !page.is_at_end {
+                return Ok(page);
+            }
+            looks_idle.notify_one();
+            (page, barrier.await)
+        }
+        passed = &mut barrier => match passed {
+            Ok(true) => (page, passed),
+            _ => (first.as_mut().await?, passed),
+        },
+    };
+    drop(first);
+    match passed {
+        Ok(true) => fill(&reader, page, (&shards, HEADS_AT_ONCE), &looks_idle).await,
+        Err(error) if page.changes.is_empty() && page.is_at_end => Err(error),
         _ => Ok(FeedPage { is_at_end: false, ..page }),
     }
 }
@@ -157,12 +180,17 @@ async fn ends(feed: &Store<'_>, shards: &[u16], is_oldest: bool) -> Result<Vec<u
     Ok(positions)
 }
 
-/// A round without changes is followed by a wider one, so that the end of a feed with many shards takes few round trips.
-async fn fill(reader: &RunReader<'_>, mut page: FeedPage, shards: &[u16]) -> Result<FeedPage, Error> {
+/// `width` is the number of shards in the first round. A round without changes notifies `looks_idle`, and is followed by a wider one, so
+/// that the end of a feed with many shards takes few round trips.
+async fn fill(
+    reader: &RunReader<'_>,
+    mut page: FeedPage,
+    (shards, mut width): (&[u16], usize),
+    looks_idle: &Notify,
+) -> Result<FeedPage, Error> {
     let mut bytes: usize = page.changes.iter().map(|earlier| earlier.change.encoded_len()).sum();
     let mut failure = None;
     let mut unread = shards;
-    let mut width = SHARDS_AT_ONCE;
     while !unread.is_empty() {
         let (shards, later) = unread.split_at(width.min(unread.len()));
         let round = Round::default();
@@ -170,6 +198,9 @@ async fn fill(reader: &RunReader<'_>, mut page: FeedPage, shards: &[u16]) -> Res
         let has_changes = runs.iter().flatten().flatten().any(|run| !run.changes.is_empty());
         width = if has_changes { SHARDS_AT_ONCE } else { HEADS_AT_ONCE };
         unread = later;
+        if !has_changes && page.changes.is_empty() && !unread.is_empty() {
+            looks_idle.notify_one();
+        }
         for (shard, run) in shards.iter().zip(runs) {
             let run = match run {
                 Ok(run) => run.ok_or_else(|| expired("the feed no longer has the changes after the cursor"))?,
