@@ -37,8 +37,10 @@ const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between passes over th
 /// How often all ranges are read. A range stays active if something in it is due before the next time.
 const SWEEP_SECONDS: Limit<u64> = Limit::new("seconds between sweeps of all agendas", 600, 2);
 
-/// Deleted entries slow a scan until they are compacted. The pause is at least this many times the time of the scans.
+/// Deleted entries slow a scan until they are compacted. The pause is this many times the time of the scans, up to a limit:
+/// a scan that has met a stalled disk must not delay expiries and abandoned transactions long after the stall.
 const THROTTLE: u32 = 20;
+const THROTTLE_MAX: Duration = Duration::from_secs(2);
 
 /// The rows that a pass takes from one partition, and that it works on at a time.
 const ROWS_MAX: usize = 128;
@@ -237,6 +239,7 @@ impl Worker for Agenda {
             self.backoff = if is_slow { (self.backoff + 1).min(BACKOFF_MAX) } else { 0 };
         }
         let pause = Duration::from_millis(PAUSE_MILLIS.get());
-        Next::Sleep(if pass.has_more && !has_failed { pause / 8 } else { pause.max(scanning * THROTTLE) })
+        let throttled = (scanning * THROTTLE).min(THROTTLE_MAX);
+        Next::Sleep(if pass.has_more && !has_failed { pause / 8 } else { pause.max(throttled) })
     }
 }

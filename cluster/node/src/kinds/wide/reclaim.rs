@@ -21,6 +21,9 @@ const INTERVAL: Duration = Duration::from_secs(60);
 /// The pause after each page as a multiple of its duration: normally, and while a client waits for a repair.
 const THROTTLE: [u32; 2] = [10, 1];
 
+/// The longest such pause, because a page may have met a stalled disk.
+const THROTTLE_MAX: Duration = Duration::from_secs(5);
+
 /// See the module. A repair that an operator starts also starts a pass.
 pub(crate) struct CellReclaimer {
     pub(crate) context: Arc<NodeContext>,
@@ -73,7 +76,7 @@ impl CellReclaimer {
                         }
                     };
                     let throttle = THROTTLE[usize::from(self.repairs.is_awaited())];
-                    context.sleep(clock.now().saturating_since(began) * throttle).await;
+                    context.sleep((clock.now().saturating_since(began) * throttle).min(THROTTLE_MAX)).await;
                     if replica.newer_epoch().is_some() {
                         probe("cells: a new epoch interrupts reclaiming");
                         break;
