@@ -35,6 +35,9 @@ use crate::world::{ClientWorld, Simulator};
 /// Within this much virtual time after the workload's end the cluster must serve every key at `all`.
 const REST_MICROS: u64 = 60_000_000;
 
+/// How much longer a member of the metadata group may take, while it keeps applying entries. Buggify can make each cost a sync.
+const CATCH_UP_MICROS: u64 = 5 * REST_MICROS;
+
 /// How long background repair after a round of reads may take, before replicas are compared.
 const REPAIR_MICROS: u64 = 500_000;
 
@@ -118,6 +121,8 @@ pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scen
     // Repair does not cover the metadata group.
     let mut must_be_read = !is_in_keyspace;
     let (mut lacks_quorum, mut repair_rounds) = (false, 0);
+    let mut applied = least_applied(&readers.cluster);
+    let mut catch_up_deadline = 0;
     while !restless.is_empty() {
         if must_be_read {
             for key in &restless {
@@ -129,7 +134,12 @@ pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scen
         }
         must_be_read = true;
         // Read repair is best effort, and the final reads of the other keys may have used up the time.
-        let late = repair_rounds >= READS_LEAST && readers.simulator.now_micros() >= deadline;
+        let now_micros = readers.simulator.now_micros();
+        let applied_before = std::mem::replace(&mut applied, least_applied(&readers.cluster));
+        if !is_in_keyspace && applied > applied_before {
+            catch_up_deadline = (now_micros + REST_MICROS).min(deadline + CATCH_UP_MICROS);
+        }
+        let late = repair_rounds >= READS_LEAST && now_micros >= deadline.max(catch_up_deadline);
         let mut still = Vec::new();
         for key in restless {
             let (rows, unreadable) = rows(&readers.cluster, workload, key).await;
@@ -155,6 +165,11 @@ pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scen
     let at_rest = AtRest { simulator, cluster, plan, is_healthy, is_readable: !lacks_quorum };
     false_claims.extend(workload.check_at_rest(at_rest).await);
     Rest { keys, failures: false_claims, unhealed, refusals: one_a_node(refusals) }
+}
+
+/// The applied index of the metadata member that is furthest behind.
+fn least_applied(cluster: &Cluster) -> Option<u64> {
+    cluster.nodes().filter_map(|node| Some(cluster.member(node).serving()?.group()?.view().status.applied)).min()
 }
 
 /// The first error of each node, annotated with the number of further errors.
