@@ -34,6 +34,8 @@ mod migrations;
 mod outcome;
 mod partitioners;
 mod principals;
+#[cfg(test)]
+mod random_tests;
 mod rebalance;
 mod record_factor;
 mod records;
