@@ -3,6 +3,8 @@
 //! ```text
 //!   read ─▶ confirm leadership ─▶ answered once applied      change ─▶ queued ─▶ proposed with the others ─▶ answered once applied
 //! ```
+//!
+//! A retry of a change that is still waiting shares its entry. A slow log would otherwise grow with retries faster than it commits.
 
 use std::collections::BTreeMap;
 
@@ -25,6 +27,9 @@ const DOCUMENTS_BYTES_MAX: usize = 4 << 20;
 /// Maximum command size in bytes. It fits the longest setting value plus its expected previous value, fully JSON-escaped.
 /// Checked before proposing, because a logged entry must fit every later stage.
 const COMMAND_BYTES_MAX: usize = 1 << 20;
+
+/// The retries that wait for one change. The callers of older ones have given up.
+const RETRIES_MAX: usize = 4;
 
 const FORGOTTEN: &str =
     "the request is too old to deduplicate and may already have been applied; check the current state before retrying";
@@ -67,6 +72,8 @@ pub(super) struct Requests {
     queued: Vec<(Bytes, Caller)>,
     /// Proposed changes by log index.
     proposed: BTreeMap<u64, Proposed>,
+    /// For the client id and sequence number of each queued or proposed change, its later callers.
+    retries: BTreeMap<(u64, u64), Vec<Caller>>,
     last_applied: Option<Instant>,
     reads: BTreeMap<u64, Read>,
     reads_begun: u64,
@@ -75,6 +82,14 @@ pub(super) struct Requests {
 impl Requests {
     /// Queues a change for the next call of [`Requests::propose`].
     pub(super) fn queue(&mut self, local: &Local, command: Command, caller: Caller) {
+        if let Some(retries) = self.retries.get_mut(&(caller.client, caller.sequence)) {
+            probe("metadata: a retry waits for its first attempt");
+            retries.push(caller);
+            if retries.len() > RETRIES_MAX {
+                retries.remove(0).respond(Response::Unknown("the change has not been committed yet".to_string()));
+            }
+            return;
+        }
         if matches!(command, Command::Set { .. }) && self.backlog().is_some_and(|it| it.is_overloaded(local.now())) {
             probe("metadata: a change of a setting is shed");
             return caller.respond(Response::not_started(ErrorCode::Overloaded, "the metadata leader is overloaded"));
@@ -90,7 +105,10 @@ impl Requests {
         let proposal =
             Proposal { client: caller.client, sequence: caller.sequence, since: caller.since, at_micros, command };
         match encode_entry(proposal, local.metadata.version()) {
-            Some(entry) if entry.len() <= COMMAND_BYTES_MAX => self.queued.push((entry, caller)),
+            Some(entry) if entry.len() <= COMMAND_BYTES_MAX => {
+                self.retries.insert((caller.client, caller.sequence), Vec::new());
+                self.queued.push((entry, caller));
+            }
             Some(entry) => {
                 let message = format!(
                     "the metadata change is {} bytes, above the limit of {COMMAND_BYTES_MAX}; store large values in a keyspace",
@@ -122,7 +140,7 @@ impl Requests {
                 let at = local.now();
                 self.proposed.extend((first..).zip(callers.into_iter().map(|caller| Proposed { term, at, caller })));
             }
-            Err(refusal) => callers.into_iter().for_each(|caller| caller.respond(refused(refusal))),
+            Err(refusal) => callers.into_iter().for_each(|caller| self.finish(caller, refused(refusal))),
         }
     }
 
@@ -130,18 +148,27 @@ impl Requests {
     pub(super) fn answer_change(&mut self, (index, term): (u64, u64), result: Result<u64, Rejection>, now: Instant) {
         let Some(Proposed { term: proposed_term, caller, .. }) = self.proposed.remove(&index) else { return };
         self.last_applied = Some(now);
-        caller.respond(match result {
+        let response = match result {
             _ if proposed_term != term => Response::Unknown("a new metadata leader replaced the log entry".to_string()),
             Ok(index) => Response::Done(Answer::Changed { index }),
             Err(Rejection::Refused(error)) => Response::Rejected(error),
             Err(Rejection::Forgotten) => Response::not_started(ErrorCode::Unavailable, FORGOTTEN),
-        });
+        };
+        self.finish(caller, response);
+    }
+
+    /// Answers a queued or proposed change, and its retries.
+    fn finish(&mut self, caller: Caller, response: Response) {
+        for retry in self.retries.remove(&(caller.client, caller.sequence)).unwrap_or_default() {
+            retry.respond(response.clone());
+        }
+        caller.respond(response);
     }
 
     /// The next leader may or may not keep the proposed entries. Clients retry with the same sequence number.
     pub(super) fn abandon_changes(&mut self) {
         for Proposed { caller, .. } in std::mem::take(&mut self.proposed).into_values() {
-            caller.respond(Response::Unknown("the metadata leader changed".to_string()));
+            self.finish(caller, Response::Unknown("the metadata leader changed".to_string()));
         }
     }
 

@@ -194,6 +194,7 @@ impl Participant {
         self.local.outputs = Outputs::default();
         self.local.is_identity_unsaved = false;
         self.requests.abandon_reads();
+        self.requests.abandon_changes();
         self.forks.reset();
     }
 }

@@ -187,6 +187,7 @@
 "metadata: a request has an unknown outcome": 1267
 "metadata: a restart loads the state from the snapshot": 51
 "metadata: a restored node restarts the cluster": 712
+"metadata: a retry waits for its first attempt": 1000
 "metadata: a snapshot is stored in pieces": 1471
 "metadata: a snapshot replaces the state": 1343
 "metadata: a source is abandoned": 138
