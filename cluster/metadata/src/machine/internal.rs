@@ -16,6 +16,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stormglass_model::documents::IndexDefinition;
 use stormglass_model::internal_keys;
+use stormglass_protocol::Feature;
 use stormglass_protocol::ring::with_partitioner;
 
 use super::kinds::Index;
@@ -194,8 +195,12 @@ impl Metadata {
 
     pub(super) fn enable_transactions(&mut self) -> Result<Done, Refused> {
         if self.keyspaces().get(TRANSACTIONS).is_none() {
-            // A new member may own no partition yet. `follow_replication` then raises the factor.
-            self.create_internal(TRANSACTIONS, self.highest_fitting_step(self.record_factor(|_, now| now)))?;
+            let mut replication = self.record_factor(|_, now| now);
+            if self.supports(Feature::TolerantRecords) {
+                // A new member may own no partition yet. `follow_replication` then raises the factor.
+                replication = self.highest_fitting_step(replication);
+            }
+            self.create_internal(TRANSACTIONS, replication)?;
             // The nodes of a backup are in one epoch, and so agree on whether there are records to hold.
             self.scope_next_epoch(None);
             self.next_epoch();

@@ -238,21 +238,23 @@ impl Metadata {
 
     /// A new keyspace must also fit the owners that the step in progress leaves.
     pub(super) fn check_fits_step(&self, replication: usize) -> Result<(), Refused> {
-        match self.highest_fitting_step(replication) {
-            owners if owners < replication => Err(Refused::TooFewNodes(replication, owners)),
+        match self.too_few_owners(replication) {
+            Some(owners) if self.supports(Feature::RemovingDeadNodes) => Err(Refused::TooFewNodes(replication, owners)),
             _ => Ok(()),
         }
     }
 
     /// The highest factor up to `replication` that there are enough owners for, both before and after the step in progress.
     pub(super) fn highest_fitting_step(&self, replication: usize) -> usize {
-        if self.supports(Feature::RemovingDeadNodes)
-            && let Some(Err(PlacementError::MoreReplicasThanNodes { members, .. })) =
-                self.placement().map(|placement| placement.of_keyspace(0, replication))
-        {
-            return self.highest_fitting_step(members);
+        self.too_few_owners(replication).map_or(replication, |owners| self.highest_fitting_step(owners))
+    }
+
+    /// The number of owners before or after the step in progress, if it is below `replication`.
+    fn too_few_owners(&self, replication: usize) -> Option<usize> {
+        match self.placement()?.of_keyspace(0, replication) {
+            Err(PlacementError::MoreReplicasThanNodes { members, .. }) => Some(members),
+            _ => None,
         }
-        replication
     }
 
     pub(super) fn new_keyspace_id(&mut self) -> Result<u32, Refused> {

@@ -39,6 +39,8 @@ mod random_tests;
 mod rebalance;
 mod record_factor;
 mod records;
+#[cfg(test)]
+mod released_tests;
 mod replication;
 mod scopes;
 mod shrink;
