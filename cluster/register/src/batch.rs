@@ -329,7 +329,7 @@ mod tests {
         assert_eq!([100, 101, 102].map(|time| expired.has_room_below(ballot(time))), [false, false, true]);
         assert!(Newest { has_expired: false, ..expired }.has_room_below(ballot(101)));
         let row = super::decide(&mut [&mut add(None), &mut add(None)], ballot(102), expired).row.unwrap();
-        let versions = Vec::from_iter(row.outbox(7).changes(None).iter().map(|change| change.version().time));
+        let versions: Vec<_> = row.outbox(7).changes(None).iter().map(|change| change.version().time).collect();
         assert_eq!(versions, [101, 102]);
     }
 

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_model::documents::IndexDefinition;
 use stormglass_protocol::wire::SPEAK_VERSION;
 use stormglass_world::{NodeId, Rng};
 
 use super::command::{Command, Proposal};
 use super::records::{Conflict, Founding, Keyspace, Member};
 use super::state::Metadata;
-use crate::Balance;
+use crate::{Balance, Kind};
 
 const NODES_MAX: u64 = 7;
 const COMMANDS: usize = 60;
@@ -53,7 +54,9 @@ impl Walk {
         let before = self.metadata.placement().unwrap();
         let proposal = Proposal { client: self.index, sequence: 1, since: self.index, at_micros: 0, command };
         let is_accepted = self.metadata.apply_entry(self.index, &proposal).is_ok();
-        self.log.extend(is_accepted.then_some(proposal.command));
+        if is_accepted {
+            self.log.push(proposal.command);
+        }
         let placement = self.metadata.placement().unwrap();
         let is_same = placement.all().all(|partition| placement.concerned(partition) == before.concerned(partition));
         assert!(is_same || placement.epoch() > before.epoch(), "replicas change within an epoch");
@@ -71,7 +74,11 @@ impl Walk {
         let replication = rng.within(1..6) as usize;
         let address = format!("h:{}", node.0);
         let disk = self.metadata.members().get(&node).map_or(0, |member| member.disk);
-        match rng.below(20) {
+        let id = rng.within(1..8) as u32;
+        let index = "i".to_string();
+        let conflict = if rng.chance(2, 3) { Conflict::Linearizable } else { Conflict::Lww };
+        let keyspace = Keyspace { replication, conflict, ..Keyspace::default() };
+        match rng.below(30) {
             0 | 1 => Command::AddNode { node, address },
             2 => Command::AddNodeInZone { node, address, zone },
             3..=5 => Command::KnowDisk { node, disk: 1, instead_of: 0, speaks: SPEAK_VERSION },
@@ -80,10 +87,7 @@ impl Walk {
             8 => Command::RemoveNode { node },
             9 => Command::Balance(Balance { evenly: true, is_paused: rng.chance(1, 4) }),
             10 => Command::Weigh { node, percent: [10, 100, 400][rng.below(3) as usize] },
-            11 | 12 => {
-                let conflict = if rng.chance(2, 3) { Conflict::Linearizable } else { Conflict::Lww };
-                Command::CreateKeyspace { name, keyspace: Keyspace { replication, conflict, ..Keyspace::default() } }
-            }
+            11 | 12 => Command::CreateKeyspace { name, keyspace },
             13 => {
                 Command::SetReplication { keyspace: if rng.chance(1, 3) { String::new() } else { name }, replication }
             }
@@ -94,6 +98,19 @@ impl Walk {
             17 => Command::ReplaceDisk { node, disk: disk + 1, instead_of: disk, speaks: SPEAK_VERSION },
             18 if rng.chance(1, 2) => Command::AcceptLoss { node },
             18 => Command::GiveUpMoving,
+            19 => Command::Reinstate { node },
+            20 => Command::DiskRolledBack { node, disk: disk + 1, former: disk },
+            21 => Command::MoveNode { node, address: format!("h:{id}"), instead_of: address },
+            22 => Command::ReleaseName { keyspace: name, id },
+            23 => Command::CreateKeyspaceOfKind { name, keyspace, kind: Kind::Document },
+            24 => {
+                let on = IndexDefinition::new(&["x"], false, false).unwrap();
+                Command::CreateIndex { keyspace: name, name: index, on }
+            }
+            25 => Command::MakeUnique { keyspace: name, name: index },
+            26 => Command::DropIndex { keyspace: name, name: index },
+            27 => Command::FinishBuild { store: id, round: 0 },
+            28 => Command::AlterKeyspace { name, keyspace },
             _ => Command::EnableTransactions,
         }
     }
@@ -108,7 +125,7 @@ impl Walk {
         let epoch = placement.epoch();
         let groups = self.metadata.groups();
         let arriving: BTreeSet<NodeId> = groups.values().flat_map(|group| group.placement.arriving()).collect();
-        let mut members = Vec::from_iter(self.metadata.members());
+        let mut members: Vec<_> = self.metadata.members().into_iter().collect();
         self.rng.shuffle(&mut members);
         for (node, Member { disk, .. }) in members {
             let unread = Vec::new();
