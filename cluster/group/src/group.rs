@@ -42,7 +42,7 @@ use stormglass_world::any::BoxFuture;
 use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Instant, NodeId, Tasks, World, probe};
 use tokio::sync::{Notify, mpsc, oneshot};
 
-use self::forwarding::{LeaderLatency, PATIENCE};
+use self::forwarding::{LeaderLatency, Numbering, PATIENCE};
 use super::founding::begin;
 use super::member::{Caller, Event, Participant};
 use super::move_pacing::MovePacing;
@@ -333,7 +333,7 @@ impl Group {
                 Response::Done(answer)
             } else {
                 probe("metadata: a placement is fetched from a peer");
-                group.forward(from, &read(true), ((0, 0), 0), PATIENCE).await
+                group.forward(from, &read(true), Numbering::default(), PATIENCE).await
             };
             group.shared.is_learning.store(false, Ordering::Relaxed);
             if let Response::Done(answer) = reply {
@@ -498,7 +498,8 @@ impl Group {
             loop {
                 let reply = match leader {
                     Some(leader) if leader != self.shared.node && !is_local => {
-                        self.forward_hedged(leader, &request, (number, since), timeout / 3).await
+                        let numbering = Numbering { client: number.0, sequence: number.1, since };
+                        self.forward_hedged(leader, &request, numbering, timeout / 3).await
                     }
                     _ => tokio::select! {
                         biased;

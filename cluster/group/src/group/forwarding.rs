@@ -1,7 +1,7 @@
 //! Sends a request to another member, and waits for its response.
 //!
 //! A client's request is sent a second time if the leader is silent for much longer than usual, so that a lost message costs a fraction
-//! of the timeout. Both copies have the same sequence number, and the first response counts.
+//! of the timeout. Both copies have the same sequence number, and the first response that is not a refusal counts.
 
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -28,8 +28,14 @@ const HEDGED_BYTES_MAX: usize = 16 << 10;
 /// Each sample lowers the peak by one part in this many.
 const DECAY: u64 = 16;
 
-/// A client id with its sequence number, and the applied index at which this node received the request.
-type Numbering = ((u64, u64), u64);
+/// How the leader recognizes the copies of a request.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Numbering {
+    pub(super) client: u64,
+    pub(super) sequence: u64,
+    /// The applied index at which this node received the request.
+    pub(super) since: u64,
+}
 
 /// A decaying peak of the leader's response time. A slow leader must not get every request twice.
 #[derive(Debug, Default)]
@@ -53,12 +59,14 @@ fn silence_of(member: NodeId) -> Response {
     Response::Unknown(format!("{member} did not respond"))
 }
 
-/// One copy's refusal does not say what the other copy did.
-fn response_of_either(response: Response) -> Response {
-    match response {
-        Response::NotStarted(error) => Response::Unknown(error.message),
-        Response::NotLeader { .. } => Response::Unknown("the metadata leader changed".to_string()),
-        response => response,
+/// The first response of two copies. The refusal of one does not say what the other did, so the other's response then counts.
+async fn response_of_either(first: impl Future<Output = Response>, second: impl Future<Output = Response>) -> Response {
+    let is_refusal = |response: &Response| matches!(response, Response::NotStarted(_) | Response::NotLeader { .. });
+    let (mut first, mut second) = (pin!(first), pin!(second));
+    tokio::select! {
+        biased;
+        response = &mut first => if is_refusal(&response) { second.await } else { response },
+        response = &mut second => if is_refusal(&response) { first.await } else { response },
     }
 }
 
@@ -102,11 +110,7 @@ impl Group {
                 () = clock.sleep_until(clock.now() + latency.hedge_delay()), if may_hedge => {}
             }
             probe("metadata: a forwarded request is hedged");
-            response_of_either(tokio::select! {
-                biased;
-                response = first => response,
-                response = timed_exchange() => response,
-            })
+            response_of_either(first, timed_exchange()).await
         };
         self.within(patience, responding).await.unwrap_or_else(|| {
             // A leader that is always too slow yields no other sample.
@@ -125,7 +129,8 @@ impl Group {
     }
 
     /// Never ends if a message is lost.
-    async fn exchange(&self, member: NodeId, request: Bytes, ((client, sequence), since): Numbering) -> Response {
+    async fn exchange(&self, member: NodeId, request: Bytes, numbering: Numbering) -> Response {
+        let Numbering { client, sequence, since } = numbering;
         let mut exchange = self.shared.exchanges.open();
         let ask = MetadataAsk { request, client, sequence, since };
         let header = Header::new(exchange.number(), (self.placement().cluster(), 0))
@@ -143,6 +148,10 @@ impl Group {
 
 #[cfg(test)]
 mod tests {
+    use std::future::{pending, ready};
+    use std::task::{Context, Poll, Waker};
+
+    use stormglass_metadata::Answer;
     use stormglass_protocol::outcome::ErrorCode;
 
     use super::*;
@@ -158,10 +167,17 @@ mod tests {
     }
 
     #[test]
-    fn the_refusal_of_one_copy_leaves_the_outcome_unknown() {
-        let shed = Response::not_started(ErrorCode::Overloaded, "overloaded");
-        assert!(matches!(response_of_either(shed), Response::Unknown(_)));
-        let rejected = Response::rejected(ErrorCode::ValueTooLarge, "too large");
-        assert!(matches!(response_of_either(rejected), Response::Rejected(_)));
+    fn a_request_is_refused_only_if_both_copies_are() {
+        let shed = || ready(Response::not_started(ErrorCode::Overloaded, "overloaded"));
+        let done = || ready(Response::Done(Answer::Changed { index: 7 }));
+        assert!(matches!(poll_once(response_of_either(shed(), shed())), Poll::Ready(Response::NotStarted(_))));
+        assert!(matches!(poll_once(response_of_either(shed(), done())), Poll::Ready(Response::Done(_))));
+        assert!(matches!(poll_once(response_of_either(pending(), done())), Poll::Ready(Response::Done(_))));
+        assert!(poll_once(response_of_either(shed(), pending())).is_pending());
+        assert!(poll_once(response_of_either(pending(), shed())).is_pending());
+    }
+
+    fn poll_once(responding: impl Future<Output = Response>) -> Poll<Response> {
+        pin!(responding).poll(&mut Context::from_waker(Waker::noop()))
     }
 }

@@ -159,10 +159,11 @@ impl Requests {
 
     /// Answers a queued or proposed change, and its retries.
     fn finish(&mut self, caller: Caller, response: Response) {
-        for retry in self.retries.remove(&(caller.client, caller.sequence)).unwrap_or_default() {
-            retry.respond(response.clone());
+        let retries = self.retries.remove(&(caller.client, caller.sequence)).unwrap_or_default();
+        // The first attempt is answered first, so that its sender learns how long the change took.
+        for caller in std::iter::once(caller).chain(retries) {
+            caller.respond(response.clone());
         }
-        caller.respond(response);
     }
 
     /// The next leader may or may not keep the proposed entries. Clients retry with the same sequence number.
