@@ -104,7 +104,7 @@ pub(crate) async fn read(
     let has_barrier = context.coordinator().placement().supports(Feature::FeedBarrier) && !request.skips_barrier;
     let looks_idle = Notify::new();
     if !has_barrier {
-        return fill(&reader, page, (&shards, SHARDS_AT_ONCE), &looks_idle).await;
+        return fill(&reader, page, &shards, SHARDS_AT_ONCE, &looks_idle).await;
     }
     let mut barrier = Box::pin(async {
         looks_idle.notified().await;
@@ -112,7 +112,7 @@ pub(crate) async fn read(
         Barrier { context, rows, feed: reader.feed.id(), shard, deadline }.pass().await
     });
     // The barrier begins after the first round without changes. If it passes early, one reading of the other shards is enough.
-    let mut first = Box::pin(fill(&reader, page.clone(), (&shards, SHARDS_AT_ONCE), &looks_idle));
+    let mut first = Box::pin(fill(&reader, page.clone(), &shards, SHARDS_AT_ONCE, &looks_idle));
     let (page, passed) = tokio::select! {
         biased;
         page = &mut first => {
@@ -130,7 +130,7 @@ pub(crate) async fn read(
     };
     drop(first);
     match passed {
-        Ok(true) => fill(&reader, page, (&shards, HEADS_AT_ONCE), &looks_idle).await,
+        Ok(true) => fill(&reader, page, &shards, HEADS_AT_ONCE, &looks_idle).await,
         Err(error) if page.changes.is_empty() && page.is_at_end => Err(error),
         _ => Ok(FeedPage { is_at_end: false, ..page }),
     }
@@ -185,7 +185,8 @@ async fn ends(feed: &Store<'_>, shards: &[u16], is_oldest: bool) -> Result<Vec<u
 async fn fill(
     reader: &RunReader<'_>,
     mut page: FeedPage,
-    (shards, mut width): (&[u16], usize),
+    shards: &[u16],
+    mut width: usize,
     looks_idle: &Notify,
 ) -> Result<FeedPage, Error> {
     let mut bytes: usize = page.changes.iter().map(|earlier| earlier.change.encoded_len()).sum();
@@ -198,7 +199,8 @@ async fn fill(
         let has_changes = runs.iter().flatten().flatten().any(|run| !run.changes.is_empty());
         width = if has_changes { SHARDS_AT_ONCE } else { HEADS_AT_ONCE };
         unread = later;
-        if !has_changes && page.changes.is_empty() && !unread.is_empty() {
+        // The barrier relies on the epoch in which a shard was read.
+        if !has_changes && runs.iter().all(Result::is_ok) && page.changes.is_empty() && !unread.is_empty() {
             looks_idle.notify_one();
         }
         for (shard, run) in shards.iter().zip(runs) {
