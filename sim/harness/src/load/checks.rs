@@ -59,8 +59,8 @@ pub struct Subject<'s> {
     pub duration_micros: u64,
     pub per_second: u64,
     pub timeout_micros: u64,
-    /// Whether the system moves data during the run, with or without the faults.
-    pub rebalances: bool,
+    /// From the start of a planned rebalance to the last moment at which this run moved data.
+    pub rebalance: Option<Range<u64>>,
     pub record: &'s LoadRecord,
     pub run_twin: &'s dyn Fn(Twin) -> LoadRecord,
 }
@@ -228,11 +228,7 @@ impl Subject<'_> {
         let control = Tally::of(twin.attempts.iter().filter(counts)).into_control()?;
         twin.check_room(&during)?;
         let own = Tally::of(self.record.attempts.iter().filter(counts));
-        // A fault delays a rebalance, maybe into this period. If it saturates the twin too, only a collapse is due to the fault.
-        let length = during.end - during.start;
-        let mut earlier = (0..during.start).step_by(SECOND as usize).map(|start| start..start + length);
-        let is_move_saturating = self.rebalances && earlier.any(|period| twin.check_room(&period).is_err());
-        let percent_min = if is_move_saturating { 50 } else { 95 };
+        let percent_min = if self.pays_for_rebalance(&during, &twin) { 50 } else { 95 };
         let what = format!(
             "goodput stays low: {} operations succeed, against {} in the twin,",
             own.completed, control.completed
@@ -242,6 +238,14 @@ impl Subject<'_> {
             examined: own.all,
             violation: (own.completed * 100 < control.completed * percent_min).then_some((what, during)),
         })
+    }
+
+    /// Whether a fault has delayed a rebalance into this period, which saturated the twin earlier. Only a collapse is then due to the fault.
+    fn pays_for_rebalance(&self, during: &Range<u64>, twin: &LoadRecord) -> bool {
+        let Some(rebalance) = self.rebalance.as_ref().filter(|it| it.end > during.start) else { return false };
+        let length = during.end - during.start;
+        let mut starts = (rebalance.start..during.start).step_by(SECOND as usize);
+        starts.any(|start| twin.check_room(&(start..start + length)).is_err())
     }
 
     fn grey_failure(&self, after_micros: u64, mut twin: Twin) -> Outcome {

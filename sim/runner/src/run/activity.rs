@@ -110,6 +110,10 @@ pub(super) struct Timeline {
 pub type Overlaps = BTreeSet<(&'static str, Feature)>;
 
 impl Timeline {
+    pub(super) fn last_active(&self, wanted: Feature) -> Option<u64> {
+        self.features.iter().filter(|(feature, _)| *feature == wanted).map(|(_, during)| during.end).max()
+    }
+
     pub(super) fn overlaps(&self) -> Overlaps {
         let faults = self.disturbances.iter().filter(|fault| fault.has_hit);
         let pairs = faults.flat_map(|fault| {

@@ -9,7 +9,7 @@ use super::liveness::is_answered;
 use super::nodes::Cluster;
 use super::sessions::{ClientObservations, client_id};
 use super::workloads::cells::READ_IS_DISCARDED;
-use super::{Injected, Progress, Study, sealed};
+use super::{Feature, Injected, Observed, Progress, Study, sealed};
 use crate::history::Outcome;
 use crate::scenario::{Check, Scenario};
 use crate::world::{Recording, Simulator};
@@ -75,7 +75,8 @@ pub(super) async fn finish(
 }
 
 /// The verdict rows of the load checks, and the CPU time of their twins.
-pub(super) fn judge(plan: &Scenario, seed: u64, record: &LoadRecord) -> (Vec<ExpectationFact>, u64) {
+pub(super) fn judge(plan: &Scenario, seed: u64, observed: &Observed) -> (Vec<ExpectationFact>, u64) {
+    let moved_until = observed.timeline.last_active(Feature::Move).unwrap_or(0).saturating_sub(observed.zero_micros);
     let cpu_micros = std::cell::Cell::new(0);
     let run_twin = |Twin { load, faults, duration_micros, check }| {
         let mut twin = Scenario { load, faults, expect: vec![Check::Load(check)], ..plan.clone() };
@@ -96,8 +97,8 @@ pub(super) fn judge(plan: &Scenario, seed: u64, record: &LoadRecord) -> (Vec<Exp
         duration_micros: plan.workload.duration_micros,
         per_second: plan.workload.operations_per_second,
         timeout_micros: plan.cluster.coordinator_timeout_micros.min(plan.workload.client_timeout_micros),
-        rebalances: plan.operator.joins_micros.is_some(),
-        record,
+        rebalance: plan.operator.joins_micros.map(|joins| joins..moved_until),
+        record: &observed.load,
         run_twin: &run_twin,
     };
     let mut rows: Vec<_> = plan.load_checks().into_iter().map(|check| check.judge(&subject)).collect();

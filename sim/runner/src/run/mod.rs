@@ -362,7 +362,7 @@ impl StopWatch {
 }
 
 fn judged(plan: &Scenario, seed: u64, watch: StopWatch, mut sealed: Sealed<Observed>) -> Run {
-    let (rows, twin_micros) = load::judge(plan, seed, &sealed.value.load);
+    let (rows, twin_micros) = load::judge(plan, seed, &sealed.value);
     sealed.value.load_rows = rows;
     sealed.cpu_micros += twin_micros;
     let phases = phases::of(plan, &sealed.value.injected);

@@ -121,7 +121,7 @@ pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scen
     // Repair does not cover the metadata group.
     let mut must_be_read = !is_in_keyspace;
     let (mut lacks_quorum, mut repair_rounds) = (false, 0);
-    let mut applied = least_applied(&readers.cluster);
+    let mut applied = applied_indexes(&readers.cluster);
     let mut catch_up_deadline = 0;
     while !restless.is_empty() {
         if must_be_read {
@@ -135,8 +135,9 @@ pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scen
         must_be_read = true;
         // Read repair is best effort, and the final reads of the other keys may have used up the time.
         let now_micros = readers.simulator.now_micros();
-        let applied_before = std::mem::replace(&mut applied, least_applied(&readers.cluster));
-        if !is_in_keyspace && applied > applied_before {
+        let applied_before = std::mem::replace(&mut applied, applied_indexes(&readers.cluster));
+        let is_catching_up = applied.first() > applied_before.first() && applied.first() < applied_before.last();
+        if !is_in_keyspace && is_catching_up {
             catch_up_deadline = (now_micros + REST_MICROS).min(deadline + CATCH_UP_MICROS);
         }
         let late = repair_rounds >= READS_LEAST && now_micros >= deadline.max(catch_up_deadline);
@@ -167,9 +168,9 @@ pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scen
     Rest { keys, failures: false_claims, unhealed, refusals: one_a_node(refusals) }
 }
 
-/// The applied index of the metadata member that is furthest behind.
-fn least_applied(cluster: &Cluster) -> Option<u64> {
-    cluster.nodes().filter_map(|node| Some(cluster.member(node).serving()?.group()?.view().status.applied)).min()
+/// How far the members of the metadata group have applied its log.
+fn applied_indexes(cluster: &Cluster) -> BTreeSet<u64> {
+    cluster.nodes().filter_map(|node| Some(cluster.member(node).serving()?.group()?.view().status.applied)).collect()
 }
 
 /// The first error of each node, annotated with the number of further errors.
