@@ -69,3 +69,25 @@ fn changes_in_many_shards_after_idle_ones_all_arrive() {
         cluster.run(1, 1, write_and_read).await;
     });
 }
+
+#[test]
+fn the_backlog_of_one_hot_key_takes_few_pages() {
+    run_sealed(1, async |simulator| {
+        let cluster = with_128_shards(simulator).await;
+        let write_and_read = async |client: Client, _| {
+            let orders = client.keyspace("orders");
+            for number in 0..600_u32 {
+                orders.put("hot", number.to_le_bytes().repeat(256)).await.unwrap();
+            }
+            let mut feed = orders.watch(Start::Oldest);
+            let (mut changes, mut pages) = (0, 0);
+            while pages == 0 || !feed.is_at_end() {
+                changes += feed.page().await.unwrap().iter().filter(|event| matches!(event, Event::Change(_))).count();
+                pages += 1;
+            }
+            assert_eq!(changes, 600);
+            assert!(pages <= 4, "{pages} pages");
+        };
+        cluster.run(1, 1, write_and_read).await;
+    });
+}

@@ -2,7 +2,7 @@
 //!
 //! A shard that cannot be read holds up no other. Its failure is returned once they have nothing more.
 
-use engine::world::{Instant, probe};
+use engine::world::{Clock, Instant, World, probe};
 use prost::Message;
 use tokio::sync::Notify;
 
@@ -100,7 +100,9 @@ pub(crate) async fn read(
     }
     let shards = in_turn(shards, &after);
     let page = FeedPage { changes: Vec::new(), next: after, is_at_end: true, is_built: settings.is_built };
-    let reader = RunReader { context, feed, may_lag: request.skips_barrier, limit };
+    let now = context.world.clock().now();
+    let hurries_from = now + deadline.saturating_since(now) / 4;
+    let reader = RunReader { context, feed, may_lag: request.skips_barrier, limit, hurries_from };
     let has_barrier = context.coordinator().placement().supports(Feature::FeedBarrier) && !request.skips_barrier;
     let looks_idle = Notify::new();
     if !has_barrier {
@@ -194,7 +196,7 @@ async fn fill(
     let mut unread = shards;
     while !unread.is_empty() {
         let (shards, later) = unread.split_at(width.min(unread.len()));
-        let round = Round::default();
+        let round = Round::after(page.changes.len(), bytes);
         let runs = read_each(shards, |shard| reader.read(&round, shard, page.next.positions[usize::from(shard)])).await;
         let has_changes = runs.iter().flatten().flatten().any(|run| !run.changes.is_empty());
         width = if has_changes { SHARDS_AT_ONCE } else { HEADS_AT_ONCE };

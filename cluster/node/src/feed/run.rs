@@ -1,12 +1,14 @@
 //! Reads a run of consecutive changes from one shard.
 //!
 //! A segment may be a single small change, so a run goes on into later segments until it has some kilobytes.
+//! It goes further while the page has room and time, so that the reader of one hot shard needs few pages.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use prost::Message;
-use stormglass_world::{Clock, World, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::store::{head, segment};
 use super::{HEAD_BYTES, Head, Location, position};
@@ -24,13 +26,33 @@ const AT_ONCE_MAX: u64 = 8;
 /// The shards whose segments are read at a time.
 pub(super) const SHARDS_AT_ONCE: usize = 16;
 
+/// Runs grow beyond the size of a head until their page has this many times that size.
+const HEADS_IN_PAGE: usize = 128;
+
 /// Shards that are read together. It limits how many of them read segments, which may be large. The others are left for a later page.
-#[derive(Default)]
 pub(super) struct Round {
     admitted: Mutex<BTreeSet<u16>>,
+    /// What the page had before, and what the segments of this round have added.
+    changes: AtomicUsize,
+    bytes: AtomicUsize,
 }
 
 impl Round {
+    pub(super) fn after(changes: usize, bytes: usize) -> Self {
+        Self { admitted: Mutex::default(), changes: changes.into(), bytes: bytes.into() }
+    }
+
+    fn count(&self, changes: &[StoredChange]) {
+        self.changes.fetch_add(changes.len(), Ordering::Relaxed);
+        self.bytes.fetch_add(changes.iter().map(Message::encoded_len).sum(), Ordering::Relaxed);
+    }
+
+    /// Half of the page is left for the other shards.
+    fn has_room(&self, limit: usize) -> bool {
+        self.changes.load(Ordering::Relaxed) < limit / 2
+            && self.bytes.load(Ordering::Relaxed) < HEADS_IN_PAGE * HEAD_BYTES.get()
+    }
+
     fn admit(&self, shard: u16) -> bool {
         let mut admitted = self.admitted.lock().unwrap_or_else(PoisonError::into_inner);
         if admitted.len() < SHARDS_AT_ONCE {
@@ -55,6 +77,8 @@ pub(super) struct RunReader<'a> {
     pub(super) may_lag: bool,
     /// A run reads no further segment once it has this many changes.
     pub(super) limit: usize,
+    /// From then on, no run grows beyond the size of a head.
+    pub(super) hurries_from: Instant,
 }
 
 impl Run {
@@ -100,13 +124,17 @@ impl RunReader<'_> {
         let mut run = Run { changes: Vec::new(), next: position(first, place), is_at_end: false };
         let mut number = first;
         while number < head.number {
-            if run.changes.len() >= self.limit || run.bytes() >= HEAD_BYTES.get() {
+            let may_grow = || round.has_room(self.limit) && self.context.world.clock().now() < self.hurries_from;
+            if run.changes.len() >= self.limit || (run.bytes() >= HEAD_BYTES.get() && !may_grow()) {
                 return Ok(Some(run));
             }
             let numbers = number..head.number.min(number + (number - first).clamp(1, AT_ONCE_MAX));
             for read in together(numbers.map(|number| Box::pin(segment(&self.feed, shard, number))).collect()).await {
                 match read {
-                    Ok(Some(stored)) => run.extend(number, stored.changes),
+                    Ok(Some(stored)) => {
+                        round.count(&stored.changes);
+                        run.extend(number, stored.changes);
+                    }
                     // The next run meets the same failure, if it lasts.
                     _ if number > first => return Ok(Some(run)),
                     failed => return failed.map(|_| None),
