@@ -10,11 +10,23 @@ use crate::support::wait_until;
 fn keyspaces_are_administered_over_http() {
     let served = Served::new();
     a_keyspace_is_created_altered_truncated_and_dropped(&served);
+    one_of_several_creates_takes_a_dropped_name(&served);
     served.expect(201, "POST /v1/keyspaces", r#"{"name": "d", "kind": "document"}"#);
     served.expect(200, "PUT /v1/documents/d/ada", r#"{"town": "London"}"#);
     an_index_is_built_and_dropped(&served);
     a_schema_is_set_and_removed(&served);
     a_migration_is_begun_paused_and_undone(&served);
+}
+
+fn one_of_several_creates_takes_a_dropped_name(served: &Served) {
+    let create = || served.ask("POST /v1/keyspaces", br#"{"name": "again"}"#).0;
+    for _ in 0..3 {
+        let mut statuses =
+            std::thread::scope(|scope| [(); 4].map(|()| scope.spawn(create)).map(|it| it.join().unwrap()));
+        statuses.sort_unstable();
+        assert_eq!(statuses, [201, 409, 409, 409]);
+        served.expect(200, "DELETE /v1/keyspaces/again", "");
+    }
 }
 
 fn a_keyspace_is_created_altered_truncated_and_dropped(served: &Served) {

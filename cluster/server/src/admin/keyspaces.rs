@@ -73,7 +73,11 @@ impl<W: Dial> Admin<W> {
         let Some(id) = dropped else { return Ok(()) };
         self.require(Feature::Truncation).await?;
         self.wait_for_all_nodes("the name of a dropped keyspace can be used again only while all nodes are up").await?;
-        self.commit(command::Command::ReleaseName { keyspace: name.to_string(), id }).await.map(drop)
+        match self.commit(command::Command::ReleaseName { keyspace: name.to_string(), id }).await {
+            // Another request has released it.
+            Err(error) if error.code() == ErrorCode::KeyspaceNotFound => Ok(()),
+            released => released.map(drop),
+        }
     }
 
     /// The steps that give a keyspace these options. The caller runs them, because one may take as long as copying the keyspace.
