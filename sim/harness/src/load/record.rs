@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use stormglass_runtime::{Meters, Resources, SimulatedNode, SimulatedTask, Simulator};
 use stormglass_world::{NodeId, TaskHandle};
@@ -78,6 +80,8 @@ pub struct LoadRecord {
     pub(super) attempts: Vec<Attempt>,
     pub(super) episodes: Vec<Episode>,
     pub(super) samples: Vec<Sample>,
+    /// The last of `samples`, and the readings until the last request has ended.
+    trailing: Vec<Sample>,
 }
 
 /// How busy one resource was.
@@ -134,8 +138,10 @@ impl LoadRecord {
     /// Whether some resource was at its limit at some time in a period.
     pub fn is_saturated(&self, during: &Range<u64>) -> bool {
         let first = self.samples.partition_point(|sample| sample.at_micros <= during.start).saturating_sub(1);
-        let pairs = self.samples[first..].windows(2).take_while(|pair| pair[0].at_micros <= during.end);
+        let trailing = self.trailing.windows(2).skip_while(|pair| pair[1].at_micros <= during.start);
+        let pairs = self.samples[first..].windows(2).chain(trailing);
         pairs
+            .take_while(|pair| pair[0].at_micros <= during.end)
             .flat_map(|pair| Span { first: &pair[0], last: &pair[1] }.utilisations())
             .any(|used| used.share >= SATURATED)
     }
@@ -163,7 +169,8 @@ impl LoadRecord {
 /// Holds the machines to their resources, and reads their meters.
 pub struct Metering {
     machines: Vec<(NodeId, SimulatedNode)>,
-    sampling: SimulatedTask<Vec<Sample>>,
+    sampling: SimulatedTask<LoadRecord>,
+    is_finishing: Arc<AtomicBool>,
 }
 
 impl Metering {
@@ -193,26 +200,38 @@ impl Metering {
         let zero = simulator.now_micros();
         let clock = simulator.clone();
         let metered = machines.clone();
+        let is_finishing = Arc::new(AtomicBool::new(false));
+        let may_stop = is_finishing.clone();
         let sampling = simulator.spawn(async move {
-            let mut samples = Vec::new();
-            for at_micros in (0..end + interval).step_by(interval as usize) {
+            let read = |at_micros| Sample {
+                at_micros,
+                nodes: metered.iter().map(|(node, machine)| (*node, machine.meters())).collect(),
+            };
+            let mut record = LoadRecord::default();
+            let mut at_micros = 0;
+            while at_micros < end + interval {
                 clock.sleep_until_micros(zero + at_micros).await;
-                samples.push(Sample {
-                    at_micros,
-                    nodes: metered.iter().map(|(node, machine)| (*node, machine.meters())).collect(),
-                });
+                record.samples.push(read(at_micros));
+                at_micros += interval;
             }
-            samples
+            record.trailing.extend(record.samples.last().cloned());
+            while !may_stop.load(Ordering::Relaxed) {
+                clock.sleep_until_micros(zero + at_micros).await;
+                record.trailing.push(read(at_micros));
+                at_micros += interval;
+            }
+            record
         });
-        Some(Self { machines, sampling })
+        Some(Self { machines, sampling, is_finishing })
     }
 
     /// Waits for the last reading, and lifts the limits for the final checks of the data.
     pub async fn finish(self, attempts: Vec<Attempt>, episodes: Vec<Episode>) -> LoadRecord {
-        let samples = self.sampling.join().await.expect("the harness's tasks are not cancelled");
+        self.is_finishing.store(true, Ordering::Relaxed);
+        let record = self.sampling.join().await.expect("the harness's tasks are not cancelled");
         for (_, machine) in &self.machines {
             machine.set_resources(Resources::default());
         }
-        LoadRecord { attempts, episodes, samples }
+        LoadRecord { attempts, episodes, ..record }
     }
 }
