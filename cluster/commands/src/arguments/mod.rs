@@ -88,7 +88,7 @@ pub struct Asked {
     /// Any node of the cluster, as HOST:PORT. Of several, separated by commas, the first that answers is used.
     #[arg(long = "node", value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
     pub address: String,
-    /// How long to wait for the cluster to respond.
+    /// How long to wait for each response of the cluster.
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = timeout)]
     pub timeout: Duration,
 }
