@@ -166,6 +166,7 @@ impl Drop for Walk {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the variable sizes the test")]
 fn no_sequence_of_commands_panics_or_blocks_the_rebalance() {
     let seeds = if std::env::var_os("THOROUGH").is_some() { 5_000 } else { 200 };
     let mut failed = Vec::new();
