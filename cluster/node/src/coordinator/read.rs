@@ -282,6 +282,9 @@ impl ReadOperation {
                 self.report.answers.keys().filter(|node| self.counted.counts(**node) && self.holds(**node)).count(),
                 self.must_hold()
             ),
+            _ if self.is_read() && self.report.silent().is_empty() => {
+                "timed out: the replies came too late".to_string()
+            }
             _ => {
                 let silent = join(&self.report.silent());
                 let answered = self.held.keys().filter(|node| self.counted.counts(**node)).count();
