@@ -156,7 +156,7 @@ impl Load {
         let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
         let taken = share.taken(now);
         if lot(stamp) >= taken && share.defers(now) {
-            return Err(Refusal { is_deferral: true, ..Refusal::definite("the replica's disk is stalled") });
+            return Err(deferral());
         }
         // A deferred write asks many times, and counts once.
         share.asked.count(now);
@@ -170,6 +170,12 @@ impl Load {
         let is_alone = share.began.is_empty();
         share.began.push_back(now);
         Ok(Taken { share: self.share.clone(), began: now, is_alone, is_done: false, prepare: None })
+    }
+
+    /// Fails if [`take`](Self::take) would defer this write.
+    pub(crate) fn check_deferral(&self, stamp: Stamp, now: Instant) -> Result<(), Refusal> {
+        let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
+        if lot(stamp) >= share.taken(now) && share.defers(now) { Err(deferral()) } else { Ok(()) }
     }
 
     /// Refuses hints while writes are turned away. Each shed write returns as a hint, and would displace a client's write, which
@@ -292,6 +298,10 @@ impl Quickest {
     fn of_late(&self) -> Duration {
         self.now.into_iter().chain(self.before).min().unwrap_or_default()
     }
+}
+
+fn deferral() -> Refusal {
+    Refusal { is_deferral: true, ..Refusal::definite("the replica's disk is stalled") }
 }
 
 /// A write's admission rank, identical on every replica.

@@ -424,6 +424,10 @@ impl Replica {
         let stamp = incoming.row.stamp;
         let engine_key = self.own_key(key, Request::Write)?;
         let of = (self.placement.keyspace(), self.placement.partition_of(key));
+        if origin == Origin::New {
+            // A deferred put asks forty times a second. A read each time would take the processor from the admitted ones.
+            self.load.check_deferral(stamp, self.world.clock().now())?;
+        }
         let mut taken = None;
         let mut contender = self.contention.contender(of.1, &engine_key, stamp);
         loop {

@@ -1,0 +1,37 @@
+name: "generated from seed 232, with another seed"
+about: >-
+  Each deferred put read its row every 25 ms, which took the processor from the admitted writes until they timed out. A put is now
+  deferred before it reads.
+seed: 11
+generated: true
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+models: [documents]
+operator: { backups: false, foreign_node: false, accepts_loss: false }
+network: { latency: 500us, loss: 0%, duplicate: 0.1% }
+disk: { latency: { median: 80us, p99: 4ms }, survival: random }
+workload:
+  clients: 12
+  duration: 11s
+  timeout: 2s
+  consistency: { read: quorum, write: quorum, delete: quorum }
+  target: keyspace
+  burst: 4
+  compressible: false
+  rate: 50/s
+  keys: { count: 128, distribution: uniform }
+  mix: { read: 20, write: 80, delete: 0 }
+  value_bytes: 3200..4800
+  coordinators: any
+machines: [{ cores: 1, ordered: false, costs: { poll: 100us, message: 300us, kilobyte: 50us, engine_call: 1.8ms } }]
+load: { spikes: [{ during: 1s..4s, rate: 300/s }], retries: 2 }
+expect:
+  lost_writes: 0
+  ever_lost_writes: 0
+  stale_reads: 0
+  monotonic_reads: 0
+  linearizable: true
+  converged: true
+  recovery: 5s
+  overload: true
+  recovers_within: 4s
+at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }
