@@ -56,8 +56,20 @@ fn commands(keyspace: &Keyspace) -> Vec<(Command, ErrorCode)> {
 }
 
 pub(super) async fn send(session: &mut Session, keyspace: &Keyspace) {
+    if session.rng.chance(1, 20) {
+        open_gate(session).await;
+    }
     let (command, code) = one_of(&mut session.rng, &commands(keyspace));
     expect(session, command, code).await;
+}
+
+/// Unlike the missing gate above, this one opens, and may do so again.
+async fn open_gate(session: &mut Session) {
+    match session.try_change(Command::OpenGate { name: "siblings".to_string() }).await {
+        Ok(_) => session.findings.replies += 1,
+        Err(error) if error.code == UpgradeRequired || !blames_caller(&error) => {}
+        Err(error) => session.wrong(format_args!("the gate of siblings must open, but returned {error:?}")),
+    }
 }
 
 /// The judge decides about an error that does not blame the caller.
