@@ -176,7 +176,7 @@
 "manifest: an edit is retried on the reserve": 262
 "metadata: a change of a setting is shed": 4
 "metadata: a cluster is bootstrapped": 6028
-"metadata: a forwarded request is hedged": 1267
+"metadata: a forwarded request is hedged": 1245
 "metadata: a member rejoins a recovered cluster": 2
 "metadata: a member stops because its state diverged": "It needs a forked Raft log, and no generated scenario rolls back enough voters for that. `sim/tests/full_runs/forks.rs` does."
 "metadata: a move waits for the end of an overload": 22
@@ -187,7 +187,7 @@
 "metadata: a request has an unknown outcome": 1267
 "metadata: a restart loads the state from the snapshot": 51
 "metadata: a restored node restarts the cluster": 712
-"metadata: a retry waits for its first attempt": 1000
+"metadata: a retry waits for its first attempt": 139
 "metadata: a snapshot is stored in pieces": 1471
 "metadata: a snapshot replaces the state": 1343
 "metadata: a source is abandoned": 138
