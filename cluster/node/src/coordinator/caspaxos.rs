@@ -23,6 +23,7 @@ use super::fail_fast::{Wanted as Asked, in_vain};
 use super::inquiries::INTERVAL_MAX;
 use super::leaderships::Led;
 use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
+use super::unpublished::written_bytes;
 use super::vote_failures::{hidden_by_other_writes, not_its_turn, refused, timed_out};
 use super::votes::Votes;
 use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Nodes, Tried, majority};
@@ -507,9 +508,7 @@ impl Coordinator {
                 self.replica.check_written(&key, || Some(row.clone()), agreement.level);
                 self.replica.check_chosen(&key, &row);
                 if row.due_for_feed() == Some(0) {
-                    let is_new = newest.row.is_none_or(|before| before.version() != row.version());
-                    let bytes = row.row.value.as_ref().filter(|_| is_new).map_or(0, Bytes::len);
-                    self.note_unpublished_row(&key, bytes, self.world.clock().now());
+                    self.note_unpublished_row(&key, written_bytes(newest.row, &row), self.world.clock().now());
                 }
                 let has_it = |node: &NodeId| held.get(node).is_some_and(Option::is_some);
                 if let Some(led) = led.as_ref().filter(|_| has_it(&self.node)) {

@@ -15,7 +15,7 @@ use super::Coordinator;
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::ring::PartitionId;
-use crate::versioning::Stamp;
+use crate::versioning::{ReadRow, Stamp};
 
 /// Further keys are not noted while a node has this many bytes of them.
 const BYTES_MAX: usize = 16 << 20;
@@ -94,6 +94,15 @@ impl State {
             self.backlogs.iter().filter(move |(shard, backlog)| has_work(backlog) && !self.busy.contains_key(shard));
         waiting.map(|(shard, _)| *shard)
     }
+}
+
+/// The size of the values that a proposal adds to the feed. It may batch many writes, whose earlier values stay in the outbox.
+pub(super) fn written_bytes(before: Option<&ReadRow>, row: &ReadRow) -> usize {
+    if before.is_some_and(|before| before.version() == row.version()) {
+        return 0;
+    }
+    let growth = row.stored.len().saturating_sub(before.map_or(0, |before| before.stored.len()));
+    growth.max(row.row.value.as_ref().map_or(0, Bytes::len))
 }
 
 impl Coordinator {
