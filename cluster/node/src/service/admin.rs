@@ -3,9 +3,12 @@
 
 use std::sync::Arc;
 
+use stormglass_world::{Clock, World};
+
 use super::names;
 use crate::access::Need;
 use crate::context::{Call, Handler, NodeContext, Outcome};
+use crate::flow::SLOW_MIN;
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 use crate::metadata::Answer;
 use crate::metadata::command::{Command, Request};
@@ -40,7 +43,16 @@ impl Handler<Box<Request>> for Admin {
         {
             *at_micros = Some(coordinator.time_of_most().micros);
         }
-        let mut answer = group.execute(request, (call.client.0, call.request), call.timeout).await;
+        let mut executing = group.execute(request, (call.client.0, call.request), call.timeout);
+        let mut answer = tokio::select! {
+            biased;
+            answer = &mut executing => answer,
+            () = self.context.sleep(SLOW_MIN) => {
+                // A slow leader must be found before the first requests have timed out.
+                self.context.flow.slow_nodes.note_slow_metadata_request(self.context.world.clock().now());
+                executing.await
+            }
+        };
         if let Ok(Answer::Documents { documents, .. }) = &mut answer {
             documents.retain(|name, _| call.caller.may(Need::of_record(name)));
         }
