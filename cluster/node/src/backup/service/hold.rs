@@ -9,6 +9,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use stormglass_world::{Clock, Instant, World, probe};
 
 use crate::backup::{BackupReply, Backups, HoldRequest, HoldStage, HoldState, Manifest, NodeCheckpoint};
@@ -24,7 +25,9 @@ const HOLD_MAX: Duration = Duration::from_secs(10);
 /// So it is when a node has not answered, or not begun, for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 
-const POLL: Duration = Duration::from_millis(5);
+/// The pause before a node is asked again.
+const POLL_PER_NODE: Duration = Duration::from_millis(3);
+const POLL_MAX: Duration = Duration::from_millis(50);
 
 /// A simulated stall in which a cluster can create its keyspace of records, and commit a transaction.
 const FIRST_TRANSACTION: Duration = Duration::from_millis(300);
@@ -95,17 +98,21 @@ impl Backups {
         self.context.keyspaces().internal_names().next().is_some()
     }
 
+    /// Asks all nodes at once, so that the hold does not grow with the cluster.
     async fn await_all(&self, manifest: &Manifest, stage: HoldStage, deadline: Instant) -> Result<(), BackupReply> {
-        for node in manifest.nodes.keys().filter(|node| **node != self.context.config.node) {
-            if !self.await_one(*node, manifest.id, stage, deadline).await {
-                probe("backup: a hold lapses");
-                return Err(BackupReply::HoldLapsed);
+        let pause = (POLL_PER_NODE * manifest.nodes.len() as u32).min(POLL_MAX);
+        let peers = manifest.nodes.keys().filter(|node| **node != self.context.config.node);
+        let waits = peers.map(|node| async move {
+            if self.await_one(*node, manifest.id, stage, pause, deadline).await {
+                return Ok(());
             }
-        }
-        Ok(())
+            probe("backup: a hold lapses");
+            Err(BackupReply::HoldLapsed)
+        });
+        try_join_all(waits).await.map(drop)
     }
 
-    async fn await_one(&self, node: NodeId, id: u64, wanted: HoldStage, deadline: Instant) -> bool {
+    async fn await_one(&self, node: NodeId, id: u64, wanted: HoldStage, pause: Duration, deadline: Instant) -> bool {
         let clock = self.context.world.clock();
         let mut heard = clock.now();
         while clock.now() < deadline.min(heard + SILENCE_MAX) {
@@ -120,7 +127,7 @@ impl Backups {
                 HoldStage::NotBegun => {}
                 _ => heard = clock.now(),
             }
-            self.context.sleep(POLL).await;
+            self.context.sleep(pause).await;
         }
         false
     }
