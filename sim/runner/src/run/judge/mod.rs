@@ -84,6 +84,12 @@ pub(super) struct Log {
     /// What coordinators have said about their transactions.
     aborted: BTreeSet<TransactionId>,
     committed: BTreeSet<TransactionId>,
+    /// When a transaction first got a reply. Those before it may have had to create the keyspace of the records.
+    first_transaction_micros: Option<u64>,
+    /// The keyspaces that were to get a unique index, which makes their writes transactions.
+    unique_keyspaces: BTreeSet<String>,
+    /// When nodes asked each other about the hold of a backup.
+    hold_micros: BTreeSet<u64>,
     /// The initial members that no operator has asked to drain.
     undrained: BTreeSet<NodeId>,
     calm_micros: Option<u64>,
@@ -179,6 +185,9 @@ impl Interceptor for AtNode {
     fn begin(&self, request: &Request, client: Option<ClientId>, timeout: Duration) -> Box<dyn InterceptedRequest> {
         let operation = request.operation();
         let command = command_of(request);
+        let mut log = self.judge.log();
+        let is_write = matches!(request.kind(), Kind::Put | Kind::Register | Kind::PutBatch | Kind::WriteBatch);
+        let takes_claims = is_write && log.unique_keyspaces.contains(operation.keyspace);
         let arrival = Arrival {
             node: self.node,
             kind: request.kind(),
@@ -188,13 +197,18 @@ impl Interceptor for AtNode {
             names_missing_keyspace: command.and_then(Command::keyspace) == Some(MISSING_KEYSPACE)
                 || operation.keyspace == MISSING_KEYSPACE
                 || operation.keyspace.starts_with('/'),
-            is_transaction: request.kind() == Kind::Transact || request.has_idempotency_key(),
+            is_transaction: request.kind() == Kind::Transact || request.has_idempotency_key() || takes_claims,
             is_query: operation.name == "query",
             explains_a_key: matches!(request, Request::SystemTable(table) if table.table == "explain"),
             replication: command.and_then(replication_of),
             awaited: if let Request::AwaitTransaction(request) = request { Some(request.id) } else { None },
         };
-        let mut log = self.judge.log();
+        if let Some(Command::MakeUnique { keyspace, .. }) = command {
+            log.unique_keyspaces.insert(keyspace.clone());
+        }
+        if arrival.kind == Kind::BackupHold {
+            log.hold_micros.insert(arrival.at_micros);
+        }
         let episode = episode_of(request).map(|_| log.episodes.len());
         log.episodes.extend(episode_of(request).map(|episode| (episode, arrival.at_micros..arrival.at_micros)));
         if let Some(Command::DrainNode { node }) = command {
@@ -279,6 +293,9 @@ impl InterceptedRequest for Open {
                 }
             }
             _ => {}
+        }
+        if arrival.is_transaction && reply.is_ok() {
+            log.first_transaction_micros.get_or_insert(ended_micros);
         }
         let errors = reply.map_or_else(|error| vec![error.clone()], errors_of_items);
         if errors.is_empty() && log.calm_micros.is_some() {

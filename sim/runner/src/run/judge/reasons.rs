@@ -20,8 +20,11 @@ use crate::scenario::Scenario;
 /// How long a fault or an episode may have effects: two elections, or the detection of a dead node.
 const RECOVERY_MICROS: u64 = 4_000_000;
 
-/// A transaction, and so a write with an idempotency key, takes at least this many linearizable writes in a row.
-const TRANSACTION_STEPS: u64 = 2;
+/// The linearizable writes of a transaction, in a row: its record, its intents, its claims or idempotency key, and its commit.
+const TRANSACTION_STEPS: u64 = 4;
+
+/// A backup's hold lasts about as long as this many: two rounds among all nodes, and a flush.
+const HOLD_STEPS: u64 = 3;
 
 /// The codes of a cluster that cannot serve a valid request now.
 const OUTAGE: &[ErrorCode] = &[Timeout, Unavailable, Overloaded, Conflict, NoCluster, KeyspaceNotFound, ClockSkew];
@@ -231,7 +234,7 @@ const REASONS: &[Reason] = &[
         codes: &[Timeout, Unavailable, Overloaded],
         applies: |case| {
             let arrival = case.request.arrival;
-            let timeout_micros = arrival.timeout_micros / if arrival.is_transaction { TRANSACTION_STEPS } else { 1 };
+            let timeout_micros = arrival.timeout_micros / case.steps();
             // Admission refuses requests while the admitted ones take over half of the timeout.
             let timeout_micros = timeout_micros / if case.request.error.code == Overloaded { 2 } else { 1 };
             !case.is_calm() && case.plan.cluster.nodes().any(|node| !is_fast_enough(case.plan, node, timeout_micros))
@@ -265,6 +268,17 @@ impl Case<'_> {
         !is_over
             && during.start <= self.request.ended_micros
             && self.request.arrival.at_micros <= during.end.saturating_add(RECOVERY_MICROS)
+    }
+
+    /// The consensus writes in a row that the request needs or waits for. A cluster's first transaction also changes the metadata.
+    fn steps(&self) -> u64 {
+        let FailedRequest { arrival, ended_micros, .. } = self.request;
+        let is_first = self.log.first_transaction_micros.is_none_or(|first| arrival.at_micros < first);
+        let own = if arrival.is_transaction { TRANSACTION_STEPS + u64::from(is_first) } else { 1 };
+        // A node may forward a transaction's write to an internal keyspace.
+        let may_be_held = arrival.is_transaction || arrival.client.is_none();
+        let meets_hold = self.log.hold_micros.range(arrival.at_micros..=*ended_micros).next().is_some();
+        if may_be_held && meets_hold { own + HOLD_STEPS } else { own }
     }
 
     fn has_site(&self, is_wanted: fn(&str) -> bool) -> bool {
