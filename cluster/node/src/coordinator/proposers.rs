@@ -93,6 +93,11 @@ impl Coordinator {
         self.proposers.latency.retransmission_timeout(request_timeout).max(self.retransmission_timeout(request_timeout))
     }
 
+    /// An estimate of a round trip to another node, with one sync.
+    pub(crate) fn usual_round_trip(&self) -> Duration {
+        self.vote_latency.usual()
+    }
+
     /// Whether this node has any idea of how long another takes to reply.
     pub(crate) fn knows_latency(&self) -> bool {
         self.proposers.latency.has_samples() || self.vote_latency.has_samples()
