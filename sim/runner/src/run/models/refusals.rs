@@ -67,7 +67,7 @@ pub(super) async fn send(session: &mut Session, keyspace: &Keyspace) {
 async fn open_gate(session: &mut Session) {
     match session.try_change(Command::OpenGate { name: "siblings".to_string() }).await {
         Ok(_) => session.findings.replies += 1,
-        Err(error) if error.code == UpgradeRequired || !blames_caller(&error) => {}
+        Err(error) if !blames_caller(&error) => {}
         Err(error) => session.wrong(format_args!("the gate of siblings must open, but returned {error:?}")),
     }
 }
