@@ -68,20 +68,19 @@ pub(crate) async fn run(context: &NodeContext, plan: &Plan) -> Result<TransactRe
     let _turn = take_turn(context, plan).await;
     // It keeps its age across attempts, so in the end it is the oldest, and no other aborts it.
     let since = records.target.coordinator.hybrid_time();
-    let reply = loop {
+    let blame = |error, waited| blame_contention(error, competed + waited, plan.deadline.saturating_since(began));
+    let (reply, waited) = loop {
         // The wait for its turn, and all aborted attempts.
         let mut waited = clock.now().saturating_since(queued);
         match attempt::run(context, plan, &records, since, &mut waited).await {
-            Ok(Some(reply)) => break reply,
+            Ok(Some(reply)) => break (reply, waited),
             Ok(None) => probe("transaction: an aborted one is attempted again"),
-            Err(error) => {
-                return Err(blame_contention(error, competed + waited, plan.deadline.saturating_since(began)));
-            }
+            Err(error) => return Err(blame(error, waited)),
         }
     };
     match &plan.idempotency {
         Some(idempotency) if idempotency.keeps_cancellation && !reply.is_committed && !reply.is_replay => {
-            idempotency.keep(&records, reply, plan.never_waits).await.map_err(not_applied)
+            idempotency.keep(&records, reply, plan.never_waits).await.map_err(|error| blame(not_applied(error), waited))
         }
         _ => Ok(reply),
     }
