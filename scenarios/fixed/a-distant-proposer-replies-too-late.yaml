@@ -1,7 +1,6 @@
 name: "generated from seed 12003440, on a faster network"
 about: >-
-  A proposer 10 ms away timed out under contention, and its reply missed the grace period, so the error had no cause. A distant
-  proposer now gives up earlier.
+  A proposer 10 ms away timed out under contention, and its reply missed the grace period, so the error had no cause. The grace period now covers a round trip.
 seed: 11
 generated: true
 cluster: { nodes: 5, replication: 5, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }

@@ -35,10 +35,6 @@ const CHECK_INTERVAL_MAX: Duration = Duration::from_millis(300);
 /// How long after the deadline to wait for the proposer's own timeout, which names the replicas and may know that nothing was applied.
 const GRACE_MAX: Duration = Duration::from_millis(50);
 
-fn grace(timeout: Duration) -> Duration {
-    (timeout / 32).min(GRACE_MAX)
-}
-
 /// A request with its attempts on other nodes.
 struct Routed<'a> {
     context: &'a NodeContext,
@@ -145,8 +141,6 @@ impl Routed<'_> {
         let request =
             RegisterRequest { keyspace: keyspace.to_string(), level: level.to_wire(), command: self.next_attempt() };
         let left = (self.started + *timeout).saturating_since(now);
-        // A distant proposer must give up earlier, or its reply would miss the grace period.
-        let left = left - self.target.coordinator.usual_round_trip().saturating_sub(grace(*timeout)).min(left / 8);
         self.attempts.push((Some(self.context.send_to_node(node, Box::new(request), left)), now));
     }
 
@@ -185,7 +179,9 @@ impl Routed<'_> {
                 coordinator.suspect(node);
             }
             if now >= deadline {
-                return Box::pin(self.await_last_reply(node, deadline + grace(timeout))).await;
+                // The proposer's timeout began a trip later, and its reply needs another.
+                let grace = (timeout / 32).max(coordinator.usual_round_trip()).min(GRACE_MAX);
+                return Box::pin(self.await_last_reply(node, deadline + grace)).await;
             }
             if has_failed || coordinator.gone().has(node) {
                 return Next::OtherProposer;
