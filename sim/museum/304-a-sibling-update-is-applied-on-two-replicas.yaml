@@ -8,6 +8,6 @@ campaign: storm fuzz siblings-epoch-change
 edits:
   - item: serve
     replace: |-
-      replica.newer_epoch().filter(|_| !has_made_dot)
+      replica.newer_epoch_behind(fence).filter(|_| !has_made_dot)
     with: |-
-      replica.newer_epoch()
+      replica.newer_epoch_behind(fence)

@@ -18,7 +18,8 @@ use super::state::Metadata;
 type Groups = BTreeMap<Factor, KeyspaceGroup>;
 
 impl Metadata {
-    /// Limits the next epoch to the ballots of one keyspace, or of none. The caller must begin it, and change no replica set.
+    /// Limits the next epoch to one keyspace. With `None` it voids no ballot, but restarts all requests. The caller must begin it, and
+    /// change no replica set.
     pub(super) fn scope_next_epoch(&mut self, keyspace: Option<u32>) {
         let Some(epoch) = self.plan().map(|plan| plan.epoch).filter(|_| self.supports(Feature::ScopedEpochs)) else {
             return;

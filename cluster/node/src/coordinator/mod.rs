@@ -214,7 +214,7 @@ impl Coordinator {
             next.watch = Arc::new(Mutex::new(watch));
         }
         next.replica = self.replica.placed_by(placement.clone());
-        next.replica.epochs().hear(placement.epoch());
+        next.replica.epochs().hear(&placement);
         if placement.cluster_wide_epoch() != self.placement.cluster_wide_epoch() {
             next.leaderships = Arc::default();
         }

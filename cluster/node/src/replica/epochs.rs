@@ -7,15 +7,21 @@
 //!
 //! The second check covers requests in progress during an epoch change: a replica rebuilt in epoch 8 may have missed them, so they must
 //! not count in epoch 7.
+//!
+//! An epoch that is limited to one keyspace leaves the others as they were. Their requests for one key neither wait for it nor start over,
+//! either of which takes most of a timeout on a saturated disk.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, probe};
+use engine::world::{Clock, Instant, World, probe};
+use stormglass_protocol::Feature;
 use tokio::sync::Notify;
 
-use super::Refusal;
+use super::{Refusal, Replica};
+use crate::message::ReplicaRequest;
+use crate::ring::Placement;
 use crate::rpc::Lineage;
 
 /// How long a request waits for its epoch to be persisted.
@@ -29,6 +35,8 @@ const UNCONFIRMED: &str = "the node restarted and is waiting for the metadata gr
 pub(crate) struct Epochs {
     /// The newest epoch seen.
     newest: AtomicU64,
+    /// Its placement, unless the node started with it.
+    newest_placement: Mutex<Option<Arc<Placement>>>,
     /// The newest epoch persisted.
     stored: AtomicU64,
     /// Whether the last attempt to persist an epoch failed.
@@ -48,6 +56,7 @@ impl Epochs {
         let (has_failed, unknown_until_micros) = (AtomicBool::new(false), AtomicU64::new(0));
         Self {
             newest,
+            newest_placement: Mutex::default(),
             stored,
             has_failed,
             unknown_until_micros,
@@ -113,8 +122,17 @@ impl Epochs {
     }
 
     /// Observes an epoch, fencing off all older ones.
-    pub(crate) fn hear(&self, epoch: u64) {
-        self.newest.fetch_max(epoch, Ordering::AcqRel);
+    pub(crate) fn hear(&self, placement: &Arc<Placement>) {
+        let mut newest_placement = self.newest_placement.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.newest.fetch_max(placement.epoch(), Ordering::AcqRel) < placement.epoch() {
+            *newest_placement = Some(placement.clone());
+        }
+    }
+
+    /// Whether all epochs after `epoch` are limited to other keyspaces.
+    fn is_unchanged(&self, keyspace: u32, epoch: u64) -> bool {
+        let newest = self.newest_placement.lock().unwrap_or_else(PoisonError::into_inner);
+        newest.as_ref().is_some_and(|newest| newest.unchanged_since(keyspace) <= epoch)
     }
 
     /// Records that an epoch was persisted; `None` if persisting failed.
@@ -177,16 +195,77 @@ impl Epochs {
     }
 }
 
+/// The epochs that a request waits for, and that restart it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fence {
+    AllEpochs,
+    /// All but those that are limited to another keyspace.
+    OwnKeyspace,
+}
+
+impl Replica {
+    pub(super) fn fence_of(&self, request: &ReplicaRequest) -> Fence {
+        use ReplicaRequest::{Claim, Get, Put, Update, Vote};
+        // The reader of a feed learns from its shards that the keyspace of the feed has changed.
+        match request {
+            Get(_) | Put(_) | Update(_) | Vote(_) | Claim(_) if !self.model.is_internal() => Fence::OwnKeyspace,
+            _ => Fence::AllEpochs,
+        }
+    }
+
+    /// Waits until the replica may serve in the epoch of its placement.
+    pub(crate) async fn enter(&self) -> Result<(), Refusal> {
+        self.enter_behind(Fence::AllEpochs).await
+    }
+
+    pub(super) async fn enter_behind(&self, fence: Fence) -> Result<(), Refusal> {
+        if self.epochs.is_entered(self.placement.epoch()) {
+            return Ok(());
+        }
+        // Boxed to keep the future of every request small.
+        Box::pin(async move {
+            // A sole replica cannot be stale relative to another, but other nodes can tell that it has lost writes.
+            let has_witnesses = self.placement.members().len() > 1 && self.placement.supports(Feature::Witnesses);
+            if self.placement.replication() > 1 || has_witnesses {
+                self.epochs.confirmed(self.world.clock(), self.placement.replication() == 1).await?;
+            }
+            let epoch = match fence {
+                Fence::AllEpochs => self.placement.epoch(),
+                Fence::OwnKeyspace => self.placement.unchanged_since(self.placement.keyspace()),
+            };
+            self.epochs.enter(epoch, self.world.clock()).await
+        })
+        .await
+    }
+
+    /// The newer epoch in which a request must be retried, if there is one.
+    pub(crate) fn newer_epoch(&self) -> Option<u64> {
+        self.epochs.newer_than(self.placement.epoch())
+    }
+
+    pub(super) fn newer_epoch_behind(&self, fence: Fence) -> Option<u64> {
+        let newer = self.newer_epoch()?;
+        if fence == Fence::OwnKeyspace && self.epochs.is_unchanged(self.placement.keyspace(), self.placement.epoch()) {
+            probe("replica: a request outlasts an epoch of another keyspace");
+            return None;
+        }
+        Some(newer)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::world::NodeId;
 
     #[test]
     fn what_was_begun_in_an_older_epoch_does_not_count_in_it_any_more() {
         let epochs = Epochs::new(3, 3);
         assert_eq!((epochs.newer_than(3), epochs.newer_than(2)), (None, Some(3)));
-        epochs.hear(5);
-        epochs.hear(4);
+        for epoch in [5, 4] {
+            epochs.hear(&Arc::new(Placement::new(epoch, &[NodeId(1)], 1, 1).unwrap()));
+        }
+        assert!(epochs.is_unchanged(1, 5) && !epochs.is_unchanged(1, 4));
         assert_eq!((epochs.newer_than(3), epochs.newer_than(5), epochs.stored()), (Some(5), None, 3));
     }
 }

@@ -342,29 +342,6 @@ impl Replica {
         }
     }
 
-    /// Waits until the replica may serve in the epoch of its placement.
-    pub(crate) async fn enter(&self) -> Result<(), Refusal> {
-        let epoch = self.placement.epoch();
-        if self.epochs.is_entered(epoch) {
-            return Ok(());
-        }
-        // Boxed to keep the future of every request small.
-        Box::pin(async {
-            // A sole replica cannot be stale relative to another, but other nodes can tell that it has lost writes.
-            let has_witnesses = self.placement.members().len() > 1 && self.placement.supports(Feature::Witnesses);
-            if self.placement.replication() > 1 || has_witnesses {
-                self.epochs.confirmed(self.world.clock(), self.placement.replication() == 1).await?;
-            }
-            self.epochs.enter(epoch, self.world.clock()).await
-        })
-        .await
-    }
-
-    /// The newer epoch in which a request must be retried, if there is one.
-    pub(crate) fn newer_epoch(&self) -> Option<u64> {
-        self.epochs.newer_than(self.placement.epoch())
-    }
-
     /// Records a refusal caused by unreadable data, for the node's log.
     pub(crate) fn note(&self, refusal: &Refusal) {
         if refusal.is_damage {

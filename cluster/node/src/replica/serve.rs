@@ -80,7 +80,8 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
         ReplicaRequest::Claim(claim) if claim.known_row.is_some() => Some(claim.clone()),
         _ => None,
     };
-    if replica.newer_epoch().is_none() {
+    let fence = replica.fence_of(&request);
+    if replica.newer_epoch_behind(fence).is_none() {
         let is_update = matches!(request, ReplicaRequest::Update(_));
         let is_write = request.is_write();
         let held = match &request {
@@ -89,7 +90,7 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
             _ => 0,
         };
         let slot = replica.load().hold(&replica.flow().budgets.replica, held, || replica.db().stalled_for());
-        answer = match (slot, replica.enter().await) {
+        answer = match (slot, replica.enter_behind(fence).await) {
             (Ok(_held), Ok(())) => answer_once_admitted(replica, request, answer_with).await,
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
@@ -100,7 +101,7 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
         }
         has_made_dot = is_update && answer.as_ref().err().is_none_or(|refusal| refusal.may_have_applied);
     }
-    if let Some(newer) = replica.newer_epoch().filter(|_| !has_made_dot) {
+    if let Some(newer) = replica.newer_epoch_behind(fence).filter(|_| !has_made_dot) {
         answer = Ok(outdated(own, newer));
     }
     let mut reply = answer.unwrap_or_else(|refusal| {
@@ -180,7 +181,7 @@ async fn answer_once_admitted<F: Future<Output = Result<ReplicaReply, Refusal>>>
         match (answer_with(attempt).await, repetition) {
             (Err(refusal), Some(repetition)) if refusal.is_deferral => {
                 clock.sleep_until(clock.now() + DEFERRAL).await;
-                if replica.newer_epoch().is_some() {
+                if replica.newer_epoch_behind(replica.fence_of(&repetition)).is_some() {
                     return Err(refusal);
                 }
                 attempt = repetition;

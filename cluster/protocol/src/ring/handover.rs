@@ -59,6 +59,9 @@ struct ScopedEpochs {
     /// The highest epoch in `partitions`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     last_move: Option<u64>,
+    /// The last of them that named no keyspace. It voids no ballot, but restarts the requests of all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    last_restart: Option<u64>,
 }
 
 /// The hand-over record of a placement.
@@ -97,8 +100,9 @@ impl Handover {
     pub fn scope_next_epoch(&mut self, epoch: u64, keyspace: Option<u32>, is_removed: impl Fn(u32) -> bool) {
         let scoped = self.extend_scoped(epoch, epoch + 1);
         scoped.keyspaces.retain(|id, _| !is_removed(*id));
-        if let Some(keyspace) = keyspace {
-            scoped.keyspaces.insert(keyspace, epoch + 1);
+        match keyspace {
+            Some(keyspace) => _ = scoped.keyspaces.insert(keyspace, epoch + 1),
+            None => scoped.last_restart = Some(epoch + 1),
         }
     }
 
@@ -135,6 +139,13 @@ impl Handover {
     /// The last epoch up to `epoch` that may have changed a replica set.
     pub(crate) fn last_set_change(&self, epoch: u64) -> u64 {
         self.scoped_until(epoch).map_or(epoch, |scoped| scoped.last_move.unwrap_or(scoped.after))
+    }
+
+    /// The last epoch up to `epoch` that was not limited to another keyspace.
+    pub(crate) fn last_change_of(&self, epoch: u64, keyspace: u32) -> u64 {
+        let Some(scoped) = self.scoped_until(epoch) else { return epoch };
+        let own = scoped.keyspaces.get(&keyspace).copied();
+        own.max(scoped.last_move).max(scoped.last_restart).unwrap_or(scoped.after)
     }
 
     pub fn is_resizing(&self) -> bool {
@@ -193,6 +204,20 @@ mod tests {
         assert_eq!(fences(&handover, 10), [10, 10, 10]);
         handover.scope_next_epoch(10, Some(3), |_| false);
         assert_eq!(fences(&handover, 11), [10, 10, 11]);
+    }
+
+    #[test]
+    fn only_an_epoch_of_another_keyspace_changes_nothing_for_a_keyspace() {
+        let changes = |handover: &Handover, epoch| [1, 2].map(|id| handover.last_change_of(epoch, id));
+        let mut handover = Handover::default();
+        handover.scope_next_epoch(7, Some(2), |_| false);
+        assert_eq!(changes(&handover, 8), [7, 8]);
+        handover.scope_next_epoch(8, None, |_| false);
+        assert_eq!(changes(&handover, 9), [9, 9]);
+        handover.scope_epochs_to(9, 10, &[PartitionId(0)]);
+        handover.scope_next_epoch(10, Some(1), |_| false);
+        assert_eq!(changes(&handover, 11), [11, 10]);
+        assert_eq!(changes(&handover, 12), [12, 12]);
     }
 
     #[test]

@@ -68,6 +68,12 @@ impl Placement {
         self.handover().map_or(self.epoch, |handover| handover.last_set_change(self.epoch))
     }
 
+    /// An epoch after which all have been limited to other keyspaces than this one.
+    #[doc(hidden)]
+    pub fn unchanged_since(&self, keyspace: u32) -> u64 {
+        self.handover().map_or(self.epoch, |handover| handover.last_change_of(self.epoch, keyspace))
+    }
+
     /// Whether the cluster had a feature in this placement's epoch. Static membership has none from cluster version 3 on.
     pub fn supports(&self, feature: Feature) -> bool {
         feature.is_in(self.handover().map_or(Feature::ResultCodes.since(), Handover::cluster_version))
