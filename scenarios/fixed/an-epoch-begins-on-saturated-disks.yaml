@@ -1,7 +1,7 @@
 name: "generated from seed 12304712"
 about: >-
-  A spike saturates the disks, and 29 of 702 requests end as unknown. Some errors say that n1 timed out persisting a new epoch.
-  No data is moving; what begins the epoch is unknown. Seeds 2 and 18 fail too.
+  A migration began two epochs on saturated disks, and the writes of another keyspace waited and started over for each.
+  They now go on.
 seed: 12304712
 generated: true
 cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
