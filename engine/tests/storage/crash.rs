@@ -17,7 +17,7 @@ const WRITES: u64 = 7;
 
 /// Small segments, so that the log rotates, with synced writes.
 fn options() -> Options {
-    Options { segment_bytes: 250, ..Options::default() }
+    Options { segment_bytes: 240, ..Options::default() }
 }
 
 /// The outcomes reported for a run's writes.

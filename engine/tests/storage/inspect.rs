@@ -23,7 +23,7 @@ fn text(lines: &[WalLine], summary: &WalSummary) -> String {
 /// Two segments: the first with a batch and a delete, the second begun by a rotation.
 async fn sample() -> (MemoryWorld, Db<MemoryWorld>) {
     let world = MemoryWorld::new();
-    let options = Options { segment_bytes: 240, ..Options::default() };
+    let options = Options { segment_bytes: 150, ..Options::default() };
     let (db, _) = world.open(options).await.expect("an engine");
     db.put("storm", "glass").await.expect("a write");
     db.write(Batch::new().put(b"a\nb\xff", "").delete("storm")).await.expect("a write");

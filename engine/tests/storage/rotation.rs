@@ -13,7 +13,7 @@ const WRITES: u64 = 9;
 const SYNCED: u64 = 5;
 
 fn options() -> Options {
-    Options { durability: Durability::None, segment_bytes: 250, ..Options::default() }
+    Options { durability: Durability::None, segment_bytes: 240, ..Options::default() }
 }
 
 #[derive(Debug, Default, Clone, Copy)]

@@ -152,7 +152,7 @@ fn a_flip_in_a_log_that_was_never_synced_is_a_torn_tail_from_its_first_batch_on(
 #[test]
 fn a_flip_of_any_byte_in_a_segment_that_has_a_successor_is_refused() {
     run(async {
-        let options = Options { segment_bytes: 200, ..Options::default() };
+        let options = Options { segment_bytes: 180, ..Options::default() };
         let disk = small_log(options, false).await;
         assert!(disk.content(&segment(3)).is_some(), "the log did not rotate");
         flip_every_byte(&disk, &segment(1), |_| true).await;
@@ -233,7 +233,7 @@ async fn refusal(disk: &MemoryDisk) -> (PathBuf, u64, Fault) {
 #[test]
 fn segments_that_are_missing_short_long_or_old_are_refused() {
     run(async {
-        let options = Options { segment_bytes: 200, ..Options::default() };
+        let options = Options { segment_bytes: 180, ..Options::default() };
         let original = small_log(options, false).await;
         let [first, second] = [1, 2].map(|number| original.content(&segment(number)).expect("a segment"));
         assert!(original.content(&segment(3)).is_some());

@@ -126,11 +126,10 @@ impl Writer {
         self.preallocation_bytes = (expected_bytes.min(self.segment_bytes) / 8).clamp(1, PREALLOCATION_BYTES_MAX);
     }
 
-    /// Whether `group` needs a new segment.
-    pub(crate) fn is_full_for(&self, group: &[Append<'_>]) -> bool {
-        let group_bytes: usize = group.iter().map(Append::record_bytes).sum();
-        let is_full = self.length > BEGINNING_BYTES && self.length + group_bytes as u64 > self.segment_bytes;
-        !group.is_empty() && is_full
+    /// Whether the next group needs a new segment. The last group of a segment exceeds its size: if groups had to fit, each one of over
+    /// half a segment would pay for a rotation.
+    pub(crate) fn is_full(&self) -> bool {
+        self.length > BEGINNING_BYTES && self.length >= self.segment_bytes
     }
 
     /// Appends a group of batches, each as one record. None of them is durable before [`Writer::sync`].

@@ -41,7 +41,7 @@ pub(super) fn claim(core: &Core, batch: &Batch) -> Option<Box<Committer>> {
         !core.is_troubled.load(Ordering::Acquire)
             && !committer.closed
             && !committer.is_full(core.options.memtable_bytes)
-            && !committer.writer.is_full_for(&[as_append(batch, Sequence::ZERO)])
+            && !committer.writer.is_full()
     })
 }
 

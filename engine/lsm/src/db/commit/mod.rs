@@ -395,7 +395,8 @@ impl Committer {
                 _ => None,
             })
             .collect();
-        if core.world.buggify().fires("the log goes on in a new segment early") || self.writer.is_full_for(&appends) {
+        let is_full = self.writer.is_full() && !appends.is_empty();
+        if core.world.buggify().fires("the log goes on in a new segment early") || is_full {
             probe("wal: an append starts a new segment");
             Box::pin(self.rotate(core)).await?;
         }
