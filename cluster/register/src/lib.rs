@@ -24,6 +24,7 @@
 //!   proposer     counts votes, and remembers what a request has proposed; `leadership` is a partition's promise
 //!   acceptor     what a replica may promise and accept
 //!   update       a request as a function of the register
+//!   vote_latency the timeouts that follow from the time that recent votes took
 //! ```
 //!
 //! This package does no I/O, and is not a stable API. In the node, `replica/acceptor.rs` persists promises and rows, and
@@ -43,6 +44,7 @@ mod state;
 #[cfg(test)]
 mod tests;
 mod update;
+mod vote_latency;
 
 use stormglass_model::versioning::{ReadRow, Stamp};
 
@@ -54,6 +56,7 @@ pub use state::Newest;
 pub use stormglass_api::{Condition, Requirement};
 pub use stormglass_api::{Current, Resolution, Upkeep};
 pub use update::{Effect, Rejection, Update, Written};
+pub use vote_latency::VoteLatency;
 
 /// A CASPaxos ballot, ordered by epoch, promise and stamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -37,7 +37,6 @@ mod scan_quorum;
 mod siblings;
 mod unpublished;
 pub(crate) mod vote_failures;
-mod vote_latency;
 mod votes;
 mod write;
 
@@ -156,7 +155,7 @@ pub(crate) struct Coordinator {
     gone: Arc<DownNodes>,
     queues: Arc<proposal_queue::Queues>,
     last_replies: Arc<last_replies::LastReplies>,
-    vote_latency: Arc<vote_latency::VoteLatency>,
+    vote_latency: Arc<stormglass_register::VoteLatency>,
     /// Since the last cluster-wide epoch.
     leaderships: Arc<leaderships::Leaderships>,
     proposers: Arc<proposers::Proposers>,

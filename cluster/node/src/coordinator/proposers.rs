@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use stormglass_world::{Clock, World};
 
-use super::vote_latency::VoteLatency;
 use super::{Coordinator, Instant};
+use crate::register::VoteLatency;
 use crate::ring::PartitionId;
 use crate::rpc::Numbered;
 use crate::versioning::Stamp;

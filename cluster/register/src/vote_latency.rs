@@ -17,14 +17,14 @@ const DECAY: u64 = 16;
 
 /// A decaying peak of the time to a quorum of votes. An average would be too low for the partitions of one slow replica among fast ones.
 #[derive(Debug, Default)]
-pub(super) struct VoteLatency {
+pub struct VoteLatency {
     peak_micros: AtomicU64,
     usual_micros: AtomicU64,
 }
 
 impl VoteLatency {
     /// Records a sample. It must count from the last transmission, or message loss would raise the timeout.
-    pub(super) fn note(&self, took: Duration) {
+    pub fn note(&self, took: Duration) {
         // A sample that is lost to a concurrent one does no harm.
         let peak = self.peak_micros.load(Ordering::Relaxed);
         self.peak_micros.store((peak - peak / DECAY).max(took.as_micros() as u64), Ordering::Relaxed);
@@ -34,36 +34,36 @@ impl VoteLatency {
     }
 
     /// A mean that a few outliers hardly move.
-    pub(super) fn usual(&self) -> Duration {
+    pub fn usual(&self) -> Duration {
         Duration::from_micros(self.usual_micros.load(Ordering::Relaxed))
     }
 
     /// The slowest of the recent samples.
-    pub(super) fn peak(&self) -> Duration {
+    pub fn peak(&self) -> Duration {
         Duration::from_micros(self.peak_micros.load(Ordering::Relaxed))
     }
 
-    pub(super) fn has_samples(&self) -> bool {
+    pub fn has_samples(&self) -> bool {
         self.peak_micros.load(Ordering::Relaxed) > 0
     }
 
     /// Records a request that timed out. The next one waits as long as it may, or replicas that are always too slow would yield no sample.
-    pub(super) fn note_timeout(&self, request_timeout: Duration) {
+    pub fn note_timeout(&self, request_timeout: Duration) {
         self.note(request_timeout / 4);
     }
 
     /// How long after its last reply a proposer still counts as live. It must cover a forwarded request.
-    pub(super) fn proposer_timeout(&self) -> Duration {
+    pub fn proposer_timeout(&self) -> Duration {
         (self.retransmission_timeout(Duration::MAX) * 5 / 2).min(PROPOSER_TIMEOUT_MAX)
     }
 
     /// How long after the last sign of competition a key still counts as contended.
-    pub(super) fn contention_timeout(&self) -> Duration {
+    pub fn contention_timeout(&self) -> Duration {
         2 * self.proposer_timeout()
     }
 
     /// The first retransmission timeout of a request. It leaves time for another attempt.
-    pub(super) fn retransmission_timeout(&self, request_timeout: Duration) -> Duration {
+    pub fn retransmission_timeout(&self, request_timeout: Duration) -> Duration {
         (2 * self.peak()).min(request_timeout / 2).max(TIMEOUT_MIN)
     }
 }
