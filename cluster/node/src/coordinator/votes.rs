@@ -243,7 +243,7 @@ impl<'c> Votes<'c> {
         agreement: &Agreement,
         report: &mut ConsistencyReport,
     ) -> Result<Instant, Round> {
-        if let Some(epoch) = coordinator.replica.newer_epoch() {
+        if let Some(epoch) = coordinator.replica.newer_epoch_behind(coordinator.replica.fence_of_keys()) {
             return Err(Round::NewerEpoch(epoch));
         }
         if let Some(failure) = in_vain(report, &asking.counted, fail_fast::Wanted::Write, &coordinator.gone.load()) {

@@ -8,8 +8,8 @@
 //! The second check covers requests in progress during an epoch change: a replica rebuilt in epoch 8 may have missed them, so they must
 //! not count in epoch 7.
 //!
-//! An epoch that is limited to one keyspace leaves the others as they were. Their requests for one key neither wait for it nor start over,
-//! either of which takes most of a timeout on a saturated disk.
+//! An epoch that is limited to one keyspace leaves the others as they were. Their requests for one key do not wait for its sync, and
+//! those in progress do not start over. Either takes most of a timeout on a saturated disk.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -197,7 +197,7 @@ impl Epochs {
 
 /// The epochs that a request waits for, and that restart it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fence {
+pub(crate) enum Fence {
     AllEpochs,
     /// All but those that are limited to another keyspace.
     OwnKeyspace,
@@ -206,11 +206,16 @@ pub(super) enum Fence {
 impl Replica {
     pub(super) fn fence_of(&self, request: &ReplicaRequest) -> Fence {
         use ReplicaRequest::{Claim, Get, Put, Update, Vote};
-        // The reader of a feed learns from its shards that the keyspace of the feed has changed.
         match request {
-            Get(_) | Put(_) | Update(_) | Vote(_) | Claim(_) if !self.model.is_internal() => Fence::OwnKeyspace,
+            Get(_) | Put(_) | Update(_) | Vote(_) | Claim(_) => self.fence_of_keys(),
             _ => Fence::AllEpochs,
         }
+    }
+
+    /// The fence of requests for a single key.
+    pub(crate) fn fence_of_keys(&self) -> Fence {
+        // The reader of a feed learns from its shards that the keyspace of the feed has changed.
+        if self.model.is_internal() { Fence::AllEpochs } else { Fence::OwnKeyspace }
     }
 
     /// Waits until the replica may serve in the epoch of its placement.
@@ -243,7 +248,7 @@ impl Replica {
         self.epochs.newer_than(self.placement.epoch())
     }
 
-    pub(super) fn newer_epoch_behind(&self, fence: Fence) -> Option<u64> {
+    pub(crate) fn newer_epoch_behind(&self, fence: Fence) -> Option<u64> {
         let newer = self.newer_epoch()?;
         if fence == Fence::OwnKeyspace && self.epochs.is_unchanged(self.placement.keyspace(), self.placement.epoch()) {
             probe("replica: a request outlasts an epoch of another keyspace");

@@ -1,5 +1,5 @@
 //! Persists the newest placement in which a node has served. After a restart the node serves no older epoch, even if its copy of the
-//! metadata lags.
+//! metadata lags. `replica/epochs.rs` says which requests need not wait for it.
 //!
 //! ```text
 //!   engine key   system/0/placement   {"cluster":7,"plan":{"epoch":5,...},"new_disks":{...}}      written before serving in it
@@ -107,7 +107,7 @@ impl Worker for EpochKeeper {
             return Next::Sleep(PAUSE);
         }
         probe("placement: a node enters an epoch");
-        // Delete in this task: no newer epoch is served until it is done, so no partition is deleted after moving back here.
+        // Delete in this task: no later move is served until it is done, so no partition is deleted after moving back here.
         *epoch = placement.epoch();
         release.plan(&placement, &keyspaces, context.config.node);
         release.run(context, group, *epoch).await;

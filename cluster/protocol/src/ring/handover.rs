@@ -59,7 +59,7 @@ struct ScopedEpochs {
     /// The highest epoch in `partitions`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     last_move: Option<u64>,
-    /// The last of them that named no keyspace. It voids no ballot, but restarts the requests of all.
+    /// The last of them that named no keyspace and no partition. It voids no ballot, but restarts the requests of all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     last_restart: Option<u64>,
 }
@@ -109,6 +109,10 @@ impl Handover {
     /// Records that the epochs after `epoch`, up to `until`, have changed only the replica sets of these partitions.
     pub fn scope_epochs_to(&mut self, epoch: u64, until: u64, partitions: &[PartitionId]) {
         let scoped = self.extend_scoped(epoch, until);
+        if partitions.is_empty() {
+            // The owners have changed, which matters to a later keyspace with fewer replicas.
+            scoped.last_restart = Some(until);
+        }
         for partition in partitions {
             scoped.partitions.insert(*partition, until);
             scoped.last_move = Some(until);
@@ -217,6 +221,8 @@ mod tests {
         handover.scope_epochs_to(9, 10, &[PartitionId(0)]);
         handover.scope_next_epoch(10, Some(1), |_| false);
         assert_eq!(changes(&handover, 11), [11, 10]);
+        assert_eq!(changes(&handover, 12), [12, 12]);
+        handover.scope_epochs_to(11, 12, &[]);
         assert_eq!(changes(&handover, 12), [12, 12]);
     }
 
