@@ -1,4 +1,4 @@
-//! What a coordinator does about congestion. It repeats a write for which replicas lacked memory.
+//! What a coordinator does about congestion. It repeats a write that only some replicas had room for.
 //!
 //! A proposer with full links refuses a write that it could only begin.
 //! Coordinators admit by the mean latency of all keys, which hides one congested proposer among several that have room.
@@ -19,21 +19,19 @@ const CROSSINGS: u32 = 4;
 /// On a fast link a queue is normal, and delays no vote by this much.
 const LINK_WAIT_MIN: Duration = Duration::from_millis(20);
 
-/// A write is repeated once, after this part of its timeout, if it has not used more than that. The pause is at most `REPEAT_PAUSE_MAX`.
+/// The pause before a repetition is this part of the timeout, and at most `REPEAT_PAUSE_MAX`.
 const REPEAT_ONE_IN: u32 = 8;
 const REPEAT_PAUSE_MAX: Duration = Duration::from_millis(100);
 
 impl Coordinator {
-    /// Like [`Coordinator::store`]. A burst can fill the memory of two replicas for one slow sync, which would leave the outcome unknown.
+    /// Like [`Coordinator::store`]. A burst can fill the memory or the disk queues of two replicas, which would leave the outcome unknown.
+    /// Such a write is repeated once, if half of its timeout is left. That adds no work for disks, which would get it as a hint anyway.
     pub(crate) async fn store_through_burst(&self, write: &NewWrite) -> (Tried<Stamp>, Option<LateWrite>) {
         let (first, first_late) = self.store(write).await;
-        let lacked_memory = first.newer_epoch.is_none()
-            && first
-                .completed
-                .result
-                .as_ref()
-                .is_err_and(|error| error.is_unknown() && error.cause == Some(Cause::Backlog));
-        if !lacked_memory || self.world.clock().now() > write.started + write.timeout / REPEAT_ONE_IN {
+        let is_partly_shed =
+            |error: &Error| error.is_unknown() && matches!(error.cause, Some(Cause::Backlog | Cause::Saturation));
+        let lacked_room = first.newer_epoch.is_none() && first.completed.result.as_ref().is_err_and(is_partly_shed);
+        if !lacked_room || self.world.clock().now() > write.started + write.timeout / 2 {
             return (first, first_late);
         }
         probe("coordinator: a write is repeated after a burst");
@@ -45,10 +43,10 @@ impl Coordinator {
         .await
     }
 
-    /// Pauses before something is repeated that replicas have refused for lack of memory.
+    /// Pauses before something is repeated that replicas have refused for lack of room.
     pub(super) async fn await_burst(&self, time_left: Duration) {
         Metrics::add(&self.flow().counters.requests_resent, 1);
-        tracing::debug!("replicas lacked memory for a write, so it is repeated");
+        tracing::debug!("replicas had no room for a write, so it is repeated");
         let clock = self.world.clock();
         clock.sleep_until(clock.now() + (time_left / REPEAT_ONE_IN).min(REPEAT_PAUSE_MAX)).await;
     }
