@@ -48,8 +48,8 @@ pub(super) struct Behind {
 pub(super) enum Merged {
     /// Enough replicas hold it.
     Agreed(Bytes, Bytes),
-    /// The replicas disagree on a requested cell.
-    Differs(Bytes),
+    /// The replicas disagree on a requested cell, whose newest version this is.
+    Differs(Bytes, Stamp),
     /// A tombstone that hides other cells, and that too few replicas hold at this version or a newer one.
     Hides(Bytes, Stamp),
 }
@@ -59,7 +59,7 @@ impl Merged {
     /// the cells that it hides do not count towards a version limit.
     pub(super) fn assume_held(self) -> Option<Self> {
         match self {
-            Self::Differs(key) => Some(Self::Agreed(key, Bytes::new())),
+            Self::Differs(key, _) => Some(Self::Agreed(key, Bytes::new())),
             Self::Hides(key, _) if Address::of_key(&key).is_ok() => None,
             other => Some(other),
         }
@@ -175,7 +175,7 @@ pub(super) fn merge(
             (Picked::Taken, Some(value)) => {
                 taken += 1;
                 let agreed = || Merged::Agreed(key.clone(), value.clone());
-                cells.push(if is_held { agreed() } else { Merged::Differs(key.clone()) });
+                cells.push(if is_held { agreed() } else { Merged::Differs(key.clone(), newest.stamp) });
             }
             _ if is_held => {}
             _ => cells.push(Merged::Hides(key.clone(), newest.stamp)),

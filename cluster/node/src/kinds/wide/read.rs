@@ -57,6 +57,8 @@ struct Terms {
     omits_values: bool,
     /// Whether cells that too few replicas hold are read again.
     confirms: bool,
+    /// Whether that read waits for a replica with the version that was seen. Otherwise its quorum may be one that lacks it.
+    awaits_holders: bool,
 }
 
 /// The part of a selection that is read together.
@@ -150,7 +152,7 @@ impl Operation for CellRead<'_> {
         let mut newer_epoch = None;
         let now_micros = coordinator.time_of_most().micros;
         let reader = CellReader { coordinator, world, placement, node };
-        let terms = Terms { level, deadline, now_micros, omits_values: false, confirms: true };
+        let terms = Terms { level, deadline, now_micros, omits_values: false, confirms: true, awaits_holders: false };
         let result = reader.cells_in_epoch(self.selection.clone().ordered(), terms, &mut newer_epoch).await;
         tried(result, newer_epoch)
     }
@@ -277,7 +279,7 @@ impl CellReader<'_> {
         &self,
         section: &Section,
         layout: &Retention,
-        terms: Terms,
+        mut terms: Terms,
         newer_epoch: &mut Option<u64>,
     ) -> Result<CellsFound, Error> {
         loop {
@@ -290,6 +292,8 @@ impl CellReader<'_> {
                 let reason = "timed out because cells kept being deleted during the read; try again";
                 return Err(Error::not_applied(ErrorCode::Timeout, reason));
             }
+            // Pages and single cells may keep coming from different quorums, and the read would repeat itself until its deadline.
+            terms.awaits_holders = true;
         }
     }
 
@@ -323,11 +327,20 @@ impl CellReader<'_> {
         let merged = if terms.confirms { merged } else { merged.into_iter().filter_map(Merged::assume_held).collect() };
         let mut merged = merged.into_iter().peekable();
         while merged.peek().is_some() {
-            let several: Vec<Merged> = merged.by_ref().take(READ_AT_ONCE.get()).collect();
+            // Each round may wait for a write-back, so only the cells that are read again count towards its size.
+            let mut several = Vec::new();
+            let mut differing = 0;
+            while differing < READ_AT_ONCE.get()
+                && let Some(cell) = merged.next()
+            {
+                differing += usize::from(!matches!(cell, Merged::Agreed(..)));
+                several.push(cell);
+            }
             let left = terms.deadline.saturating_since(self.world.clock().now());
             let read = several.iter().filter_map(|cell| match cell {
-                Merged::Differs(key) | Merged::Hides(key, _) => {
-                    Some(Box::pin(self.coordinator.get(key.clone(), terms.level, left, None)))
+                Merged::Differs(key, seen) | Merged::Hides(key, seen) => {
+                    let token = terms.awaits_holders.then_some(*seen);
+                    Some(Box::pin(self.coordinator.get(key.clone(), terms.level, left, token)))
                 }
                 Merged::Agreed(..) => None,
             });
@@ -338,7 +351,7 @@ impl CellReader<'_> {
                         cells.push((key, value));
                         continue;
                     }
-                    Merged::Differs(key) => (key, None),
+                    Merged::Differs(key, _) => (key, None),
                     Merged::Hides(key, stamp) => (key, Some(stamp)),
                 };
                 let Some((read, late)) = read.next() else { continue };

@@ -41,7 +41,7 @@ fn read(selection: &Selection, pages: [NodePage; 2], limit: usize) -> (Vec<Strin
     let Answers { cells, next, is_short, .. } = merge(through, &pages, &stops(&pages, picker), picker(), limit);
     let told = cells.iter().map(|cell| match cell {
         Merged::Agreed(_, value) => String::from_utf8(value.to_vec()).unwrap(),
-        Merged::Differs(key) => format!("{}?", Address::of_key(key).unwrap().timestamp),
+        Merged::Differs(key, _) => format!("{}?", Address::of_key(key).unwrap().timestamp),
         Merged::Hides(key, _) => format!("{}†", Address::of_key(key).unwrap().timestamp),
     });
     (told.collect(), next, is_short)
@@ -75,7 +75,7 @@ fn a_cell_of_a_moving_partition_is_read_again_unless_both_replica_sets_hold_it()
         merge(through, &pages, &BTreeMap::new(), Picker::new(&latest(0), &retention, 99, false), 9).cells
     };
     assert_eq!(merged([staying[0], staying[1]]), [Merged::Agreed(key("r", 9), "9".into())]);
-    assert_eq!(merged([staying[0], leaving[0]]), [Merged::Differs(key("r", 9))]);
+    assert_eq!(merged([staying[0], leaving[0]]), [Merged::Differs(key("r", 9), Stamp { time: 9, node: NodeId(1) })]);
 }
 
 #[test]
