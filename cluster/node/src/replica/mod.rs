@@ -19,7 +19,6 @@ mod dropped;
 mod epochs;
 mod failures;
 mod fitness;
-mod gc_clock;
 pub(crate) mod generation;
 mod hold;
 mod indexes;
@@ -374,7 +373,7 @@ impl Replica {
         Ok(())
     }
 
-    /// The GC clock (`gc_clock.rs`), in microseconds since 1970.
+    /// The GC clock (`gc_clock.rs` of `stormglass-model`), in microseconds since 1970.
     pub(crate) fn gc_micros(&self) -> u64 {
         let Readings { wall, guarded } = self.time.read(self.world.clock());
         self.watermarks.gc_micros(self.world.clock().now(), wall.min(guarded))

@@ -20,9 +20,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::{Batch, Db, ScanLimits};
 use serde::{Deserialize, Serialize};
+use stormglass_model::gc_clock::GcClock;
 use stormglass_world::{AnyWorld, Instant, WallTime, World, probe};
 
-use super::gc_clock::GcClock;
 use super::{Refusal, system_key};
 use crate::ring::PartitionId;
 

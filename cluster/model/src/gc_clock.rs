@@ -8,7 +8,7 @@
 //! ```
 //!
 //! It advances with the monotonic clock and is never ahead of the wall clock. Downtime looks like a jump; the uptime that has passed since
-//! is stored (`watermarks.rs`), so a node that restarts often still catches up.
+//! is stored by the replica, so a node that restarts often still catches up.
 
 use std::time::Duration;
 
@@ -16,9 +16,9 @@ use serde::{Deserialize, Serialize};
 
 /// A clock that ignores temporary wall clock jumps. All values are microseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct GcClock {
+pub struct GcClock {
     /// The current GC time, since 1970.
-    pub(super) trusted: u64,
+    pub trusted: u64,
     /// The next `trusted`, adopted once the wall clock has stayed this far ahead for a grace period.
     candidate: u64,
     waited: u64,
@@ -26,12 +26,12 @@ pub(super) struct GcClock {
 
 impl GcClock {
     /// For a disk that has no record: there is nothing to compare the wall clock with.
-    pub(super) fn new(wall: u64) -> Self {
+    pub fn new(wall: u64) -> Self {
         Self { trusted: wall, candidate: wall, waited: 0 }
     }
 
     /// Advances by `elapsed` of monotonic time, given the wall clock reading `wall`.
-    pub(super) fn advanced(self, elapsed: Duration, wall: u64, grace: Duration) -> Self {
+    pub fn advanced(self, elapsed: Duration, wall: u64, grace: Duration) -> Self {
         let elapsed = u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX);
         let [trusted, candidate] = [self.trusted, self.candidate].map(|time| time.saturating_add(elapsed).min(wall));
         match self.waited.saturating_add(elapsed) {
