@@ -9,7 +9,7 @@
 
 use std::any::Any;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use engine::world::{Clock, Limit, World, probe};
@@ -21,6 +21,7 @@ use crate::cells::{Picked, Picker, Reclaimer, Retention, Scopes, Selection};
 use crate::message::{CellsRequest, ReplicaReply};
 use crate::metrics::Metrics;
 use crate::ring::PartitionId;
+use crate::rpc::together;
 use crate::versioning::{ReadRow, Row, Stamp};
 use crate::wire::{CellsCost, ReplicaRow};
 
@@ -44,6 +45,10 @@ const ON_ITS_WAY_MICROS: u64 = 60_000_000;
 
 /// Readahead per sorted run during a pass over a partition.
 const READAHEAD_BYTES: usize = 256 << 10;
+
+/// The partitions that a range reads at a time. On a busy disk, each block that is not cached waits for a commit. With more,
+/// ranges would take that disk from the writes.
+const CONCURRENT_PARTITIONS: usize = 2;
 
 /// A page under construction: cells and the tombstones that affect them, in key order.
 struct Page {
@@ -141,7 +146,7 @@ impl Replica {
         let from = selection.from.clone();
         let limit = selection.limit as usize;
         let rows_most = limit + DELETIONS_MOST.get();
-        let mut page = Page {
+        let page = Mutex::new(Page {
             from,
             rows: BTreeMap::new(),
             limit,
@@ -151,32 +156,43 @@ impl Replica {
             omitted_bytes: omits_values.then_some(0),
             complete_until: None,
             cost,
+        });
+        let pick = |partition: &PartitionId| {
+            let picker = Picker::new(&selection, &layout, ask.now_micros, ask.whole);
+            self.pick_from(*partition, &selection, picker, &page)
         };
-        for partition in partitions {
-            let mut picker = Picker::new(&selection, &layout, ask.now_micros, ask.whole);
-            self.pick_from(partition, &selection, &mut picker, &mut page).await?;
+        for some in partitions.chunks(CONCURRENT_PARTITIONS) {
+            if let [partition] = some {
+                pick(partition).await?;
+                continue;
+            }
+            for picked in together(some.iter().map(|partition| Box::pin(pick(partition))).collect()).await {
+                picked?;
+            }
         }
-        let Page { rows, complete_until, mut cost, .. } = page;
+        let Page { rows, complete_until, mut cost, .. } = page.into_inner().unwrap_or_else(PoisonError::into_inner);
         cost.sent = rows.len() as u64;
         let rows = rows.into_iter().map(|(key, (row, _))| ReplicaRow { key, row }).collect();
         let complete_until = complete_until.unwrap_or_default();
         Ok(ReplicaReply { rows, complete_until, cells_cost: Some(Box::new(cost)), ..Default::default() })
     }
 
+    /// Adds the cells of one partition to a page, which other partitions may shorten meanwhile.
     async fn pick_from(
         &self,
         partition: PartitionId,
         selection: &Selection,
-        picker: &mut Picker<'_>,
-        page: &mut Page,
+        mut picker: Picker<'_>,
+        page: &Mutex<Page>,
     ) -> Result<(), Refusal> {
+        let lock_page = || page.lock().unwrap_or_else(PoisonError::into_inner);
         for (key, row, stamp) in self.marks_around(partition, &selection.from).await? {
             picker.pick(&key, stamp, true);
-            page.add(key, row, false);
+            lock_page().add(key, row, false);
         }
         let keyspace = self.placement.keyspace();
         let snapshot = self.db.snapshot();
-        let until = page.complete_until.clone().unwrap_or_else(|| selection.until.clone());
+        let until = lock_page().complete_until.clone().unwrap_or_else(|| selection.until.clone());
         let range = keys_of(keyspace, partition, &selection.from, &until);
         let read_error = |error: engine::Error| Refusal::of_read(&error);
         let mut cells = self.db.iterate(range, Direction::Forward, &snapshot).map_err(read_error)?;
@@ -187,6 +203,7 @@ impl Replica {
         let mut in_vain = 0;
         while let Some((key, entry)) = cells.next().await.map_err(read_error)? {
             let key = key.slice(PREFIX_BYTES..);
+            let mut page = lock_page();
             page.cost.looked_at += 1;
             in_vain += 1;
             if in_vain > in_vain_most {
@@ -222,6 +239,7 @@ impl Replica {
             }
         }
         let cost = cells.cost();
+        let mut page = lock_page();
         page.cost.blocks += cost.blocks;
         page.cost.blocks_cached += cost.blocks_cached;
         page.cost.bytes_read += cost.bytes_read;
@@ -231,27 +249,36 @@ impl Replica {
 
     /// The start keys of the last rows in the selection, up to its limit, in reverse order.
     async fn rows_before(&self, selection: &Selection, partitions: &[PartitionId]) -> Result<ReplicaReply, Refusal> {
-        let keyspace = self.placement.keyspace();
-        let snapshot = self.db.snapshot();
-        let mut rows: Vec<Bytes> = Vec::new();
-        let mut cost = CellsCost { node: u32::from(self.node.0), ..CellsCost::default() };
-        for partition in partitions {
-            let range = keys_of(keyspace, *partition, &selection.from, &selection.until);
-            let cells = self.db.iterate(range, Direction::Backward, &snapshot);
-            let mut cells = cells.map_err(|error| Refusal::of_read(&error))?;
-            for _ in 0..selection.limit {
-                let next = cells.next().await.map_err(|error| Refusal::of_read(&error))?;
-                let Some((key, _)) = next else { break };
-                cost.looked_at += 1;
+        let snapshot = &self.db.snapshot();
+        let last_rows = async |partition: PartitionId| {
+            let range = keys_of(self.placement.keyspace(), partition, &selection.from, &selection.until);
+            let mut cells = self.db.iterate(range, Direction::Backward, snapshot)?;
+            let mut rows = Vec::new();
+            while rows.len() < selection.limit as usize
+                && let Some((key, _)) = cells.next().await?
+            {
                 let row = Scopes::of(&key[PREFIX_BYTES..]).row;
                 rows.push(key.slice(PREFIX_BYTES..PREFIX_BYTES + row));
                 cells.seek(&key[..PREFIX_BYTES + row]);
             }
-            let read = cells.cost();
-            cost.blocks += read.blocks;
-            cost.blocks_cached += read.blocks_cached;
-            cost.bytes_read += read.bytes_read;
-            cost.tables += read.tables;
+            Ok::<_, engine::Error>((rows, cells.cost()))
+        };
+        let mut rows: Vec<Bytes> = Vec::new();
+        let mut cost = CellsCost { node: u32::from(self.node.0), ..CellsCost::default() };
+        for some in partitions.chunks(CONCURRENT_PARTITIONS) {
+            let mut reads = Vec::new();
+            for partition in some {
+                reads.push(Box::pin(last_rows(*partition)));
+            }
+            for found in together(reads).await {
+                let (found, read) = found.map_err(|error| Refusal::of_read(&error))?;
+                cost.looked_at += found.len() as u64;
+                rows.extend(found);
+                cost.blocks += read.blocks;
+                cost.blocks_cached += read.blocks_cached;
+                cost.bytes_read += read.bytes_read;
+                cost.tables += read.tables;
+            }
         }
         rows.sort_unstable_by(|one, other| other.cmp(one));
         rows.truncate(selection.limit as usize);
