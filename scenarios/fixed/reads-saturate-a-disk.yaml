@@ -1,11 +1,7 @@
-# Found by `storm fuzz` in swarm, seed 12503727; 1 runs failed this way.
-# It fails with: overload
-# Program: storm 0.1.5 34ad6c5cc6da1630. Another build may need another seed.
-# Replay it with: storm run THIS-FILE
 name: "generated from seed 12503727"
 about: >-
-  Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
-  disk damage and clocks.
+  Disks shed writes at different moments, which left them on one replica, and ranges of cells read one block for each commit.
+  Such a write is now repeated, and a range reads two partitions at a time.
 seed: 12503727
 generated: true
 cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
