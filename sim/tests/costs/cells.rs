@@ -64,3 +64,35 @@ fn the_values_of_earlier_pages_are_not_sent_again() {
     }
     assert_level(cost, &[(&["allocations"], "the keys of the earlier pages are compared")]);
 }
+
+#[test]
+fn a_reverse_range_moves_about_as_many_bytes_as_a_forward_one() {
+    for (rows, cells_per_row, value_bytes) in [(24, 1, 500_000), (40, 20, 2_000)] {
+        run_sealed(1, async move |simulator| {
+            let cluster = with_limit(simulator, 100).await;
+            let put = move |client: Client, number| async move {
+                let row = format!("r{}", number % rows).into();
+                let address = Address { row, family: "f".into(), qualifier: "q".into(), timestamp: 1 + number };
+                client.keyspace("cells").put_cell(&address, vec![b'x'; value_bytes]).await.unwrap();
+            };
+            cluster.run(4, rows * cells_per_row, put).await;
+            let mut bytes = Vec::new();
+            for backwards in [false, true] {
+                let read = move |client: Client, _| async move {
+                    let range = Selection::of(&Rows::Between("r".into(), "s".into()), &[]);
+                    let mut selection = Selection { limit: 100, backwards, ..range };
+                    let mut found = 0;
+                    loop {
+                        let page = client.keyspace("cells").cells(selection.clone()).page().await.unwrap();
+                        found += page.cells.len() as u64;
+                        let Some(next) = page.next else { break };
+                        selection = selection.after(next);
+                    }
+                    assert_eq!(found, rows * cells_per_row);
+                };
+                bytes.push(cluster.measure(1, cluster.run(1, 1, read)).await.0[1]);
+            }
+            assert!(bytes[1] < 1.2 * bytes[0], "{rows} rows, forwards and backwards: {bytes:?}");
+        });
+    }
+}

@@ -414,7 +414,7 @@ impl CellReader<'_> {
         newer_epoch: &mut Option<u64>,
     ) -> Result<CellsFound, Error> {
         let Selection { from, until, limit, .. } = &section.selection;
-        let mut count = ROWS_BACK.get().min(*limit as usize);
+        let count = ROWS_BACK.get().min(*limit as usize);
         let ask = Selection { limit: count as u32, ..section.selection.clone() };
         let ask = Section { partition: section.partition, selection: ask, next: None };
         let pages = self.gather_cells(&ask, false, terms, newer_epoch).await?;
@@ -429,15 +429,18 @@ impl CellReader<'_> {
         rows.retain(|row| *row >= known_from);
         rows.sort_unstable_by(|one, other| other.cmp(one));
         rows.dedup();
-        if rows.is_empty() {
-            return Ok(CellsFound { costs, ..CellsFound::default() });
-        }
-        loop {
-            count = count.min(rows.len());
-            let start = rows[count - 1].clone();
+        let limit = *limit as usize;
+        let mut cells: Vec<(Bytes, Bytes)> = Vec::new();
+        let mut bytes = 0;
+        let mut reached = until.clone();
+        let mut rows_read = 0;
+        // Rows that do not fit the page would be read in vain, so the first one shows how many will.
+        let mut step = rows.len().min(1);
+        while step > 0 {
+            let start = rows[rows_read + step - 1].clone();
             let forwards = Selection {
                 from: start.clone(),
-                until: until.clone(),
+                until: reached.clone(),
                 backwards: false,
                 limit: MAX_SCAN_ROWS as u32,
                 ..section.selection.clone()
@@ -445,34 +448,34 @@ impl CellReader<'_> {
             let forwards = Section { partition: section.partition, selection: forwards, next: None };
             let found = self.forwards_on(forwards, layout, terms, newer_epoch).await?;
             add_costs(&mut costs, found.costs);
-            let may_split = count == 1 && self.placement.supports(Feature::ReversePaging);
+            let may_split = rows.len() == 1 && self.placement.supports(Feature::ReversePaging);
             if found.next.is_some()
                 || (may_split && self.world.buggify().fires_one_in(2, "a reverse page ends within a row"))
             {
-                if count == 1 {
-                    return Ok(CellsFound { cells: Vec::new(), next: Some(self.resume_within(&start)?), costs });
+                if step == 1 {
+                    return Ok(CellsFound { cells, next: Some(self.resume_within(&start)?), costs });
                 }
-                count /= 4;
-                count = count.max(1);
+                step = (step / 4).max(1);
                 continue;
             }
-            let row_of = |cell: &(Bytes, Bytes)| Scopes::of(&cell.0).row;
-            let by_row = found.cells.chunk_by(|one, other| one.0[..row_of(one)] == other.0[..row_of(other)]);
-            let mut cells: Vec<(Bytes, Bytes)> = Vec::new();
-            let mut reached = start.clone();
-            for row in by_row.rev() {
-                if !cells.is_empty() && cells.len() + row.len() > *limit as usize {
+            let row_of = |cell: &(Bytes, Bytes)| cell.0.slice(..Scopes::of(&cell.0).row);
+            for row in found.cells.chunk_by(|one, other| row_of(one) == row_of(other)).rev() {
+                if let Some(last) = cells.last().filter(|_| cells.len() + row.len() > limit) {
                     // The page ends with the previous row.
-                    let (last, _) = &cells[cells.len() - 1];
-                    reached = last.slice(..Scopes::of(last).row);
-                    break;
+                    let next = Some(Resume { key: row_of(last), ..Resume::default() });
+                    return Ok(CellsFound { cells, next, costs });
                 }
+                bytes += row.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
                 cells.extend_from_slice(row);
             }
-            let is_first = !has_more && count == rows.len() && reached == start;
-            let next = (!is_first).then(|| Resume { key: reached, ..Resume::default() });
-            return Ok(CellsFound { cells, next, costs });
+            reached = start;
+            rows_read += step;
+            let by_cells = limit.saturating_sub(cells.len()) * rows_read / cells.len().max(1);
+            let by_bytes = PAGE_BYTES.saturating_sub(bytes) * rows_read / bytes.max(1);
+            step = (rows.len() - rows_read).min(by_cells).min(by_bytes);
         }
+        let next = (has_more || rows_read < rows.len()).then(|| Resume { key: reached, ..Resume::default() });
+        Ok(CellsFound { cells, next, costs })
     }
 
     /// The token that makes a reverse read page through a row. A coordinator of an older build would misread it.
