@@ -45,7 +45,9 @@ impl Shadowed {
             content.is_partial = true;
         }
         content.truncate(recovered);
-        content.promised = content.promised.min(recovered);
+        // An engine that syncs every write does not sync again before it reports a recovered one as durable.
+        let syncs_always = options.durability == crate::Durability::Always;
+        content.promised = if syncs_always { recovered } else { content.promised.min(recovered) };
         content.watcher = None;
         content.generation += 1;
         let generation = content.generation;
