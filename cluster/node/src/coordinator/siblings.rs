@@ -92,6 +92,12 @@ impl Coordinator {
                 return Err(NotBegun { failure, newer_epoch: Some(reply.newer_epoch), pinned });
             }
             if let Some(failure) = reply.refused {
+                if failure.is_unknown() && failure.code == ErrorCode::CorruptData {
+                    // As for any other write, one replica's damage does not mean that the key needs repair.
+                    let reason =
+                        format!("{node}: {}; an earlier copy of the write may have been applied", failure.message);
+                    return Err(Error::unknown(ErrorCode::Unavailable, reason).into());
+                }
                 if failure.is_unknown() {
                     return Err(failure.into());
                 }
