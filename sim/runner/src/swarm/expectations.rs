@@ -98,8 +98,9 @@ fn guarantees(plan: &Scenario) -> Vec<Check> {
     let fails_syncs =
         |action: &Fault| matches!(action, Fault::Disk { fault: DiskFault::SyncError, .. } | Fault::ReadOnlyDisk { .. });
     let failing = plan.faults.iter().filter(|fault| fails_syncs(&fault.action)).count();
-    let hides_writes =
-        plan.cluster.durability != Durability::Always && failing > 0 && failing + budget.damaged >= budget.write;
+    let lies = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Disk { fault: DiskFault::LyingSync, .. }));
+    let acknowledges_unsynced = plan.cluster.durability != Durability::Always || lies;
+    let hides_writes = acknowledges_unsynced && failing > 0 && failing + budget.damaged >= budget.write;
     let demands = [
         (keeps, Check::Bound(Metric::LostWrites, NONE)),
         (keeps && !hides_writes, Check::Bound(Metric::EverLostWrites, NONE)),
