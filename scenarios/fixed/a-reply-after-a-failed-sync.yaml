@@ -1,11 +1,7 @@
-# Found by `storm fuzz` in swarm, seed 12610184; 1 runs failed this way.
-# It fails with: invariant: a replica holds what its reply says
-# Program: storm 0.1.5 c640120439e1ac2b. Another build may need another seed.
-# Replay it with: storm run THIS-FILE
 name: "generated from seed 12610184"
 about: >-
-  Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
-  disk damage and clocks.
+  A hint met a row that recovery had made durable, and the invariant did not count recovered rows as durable.
+  It now does, and so also demands that they are recovered again.
 seed: 12610184
 generated: true
 cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 8192, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: false, buggify: true, gc_grace: 60m }

@@ -1,11 +1,7 @@
-# Found by `storm fuzz` in swarm, seed 12608493; 1 runs failed this way.
-# It fails with: errors have a reason
-# Program: storm 0.1.5 c640120439e1ac2b. Another build may need another seed.
-# Replay it with: storm run THIS-FILE
 name: "generated from seed 12608493"
 about: >-
-  Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
-  disk damage and clocks.
+  A repeated write of a sibling passed one replica's `corrupt_data` on to the client.
+  It is now `unavailable`, like other writes.
 seed: 12608493
 generated: true
 cluster: { nodes: 3, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms }

@@ -1,11 +1,7 @@
-# Found by `storm fuzz` in swarm, seed 12614063; 1 runs failed this way.
-# It fails with: undecided: ever_lost_writes
-# Program: storm 0.1.5 c640120439e1ac2b. Another build may need another seed.
-# Replay it with: storm run THIS-FILE
 name: "generated from seed 12614063"
 about: >-
-  Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
-  disk damage and clocks.
+  A failed sync after lying ones left acknowledged writes in the page cache alone, where disk images cannot judge them.
+  As with relaxed durability, such a plan expects `lost_writes` but not `ever_lost_writes`.
 seed: 12614063
 generated: true
 cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms }
@@ -66,7 +62,6 @@ faults:
   - { at: 497.339ms, crash: { node: n1, power: kept, down: 35.156ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true
