@@ -51,7 +51,7 @@
 "command: Migrate": 1945
 "command: MoveNode": 1269
 "command: MovePartitions": 456
-"command: OpenGate": 408
+"command: OpenGate": 224
 "command: PartitionsFilled": 905
 "command: Place": 925
 "command: Reinstate": "it is too rare: two campaigns counted 6 and 2 in 10,000 seeds"
@@ -295,7 +295,7 @@
 "replica: a put waits for another of its key": 4614
 "replica: a removal races with a write": 58
 "replica: a request arrives during a rebuild": 670
-"replica: a request outlasts an epoch of another keyspace": 1000
+"replica: a request outlasts an epoch of another keyspace": 759
 "replica: a stalled disk refuses further rows": "it is too rare: it needs large values on a stalled disk, as in fixed/memory-behind-a-stalled-disk"
 "replica: a write arrives for a purged key": 33
 "replica: a write is below the GC watermark": "it is too rare: two campaigns counted 2 and 1 in 10,000 seeds"
