@@ -173,8 +173,8 @@ impl Routed<'_> {
             };
             let now = clock.now();
             // An error, in contrast, may concern only this request, and is no reason to displace the proposer.
-            let has_failed =
-                event == Event::Dead || (now.saturating_since(began) >= timeout / 2 && coordinator.is_stuck(node));
+            let is_overdue = now.saturating_since(began) >= timeout / 2;
+            let has_failed = event == Event::Dead || (is_overdue && coordinator.is_stuck(node));
             if has_failed {
                 coordinator.suspect(node);
             }
@@ -183,7 +183,8 @@ impl Routed<'_> {
                 let grace = (timeout / 32).max(coordinator.usual_round_trip()).min(GRACE_MAX);
                 return Box::pin(self.await_last_reply(node, deadline + grace)).await;
             }
-            if has_failed || coordinator.gone().has(node) {
+            // The first request that finds a proposer stuck resets that evidence, so the others follow its suspicion.
+            if has_failed || coordinator.gone().has(node) || (is_overdue && coordinator.is_avoided(node)) {
                 return Next::OtherProposer;
             }
             if event == Event::Lost {
