@@ -139,7 +139,8 @@ impl Writer {
         }
         let group_bytes: usize = group.iter().map(Append::record_bytes).sum();
         let end = self.length + group_bytes as u64;
-        if self.preallocation_bytes > 0 && end > self.allocated {
+        // No record follows the group that fills the segment.
+        if self.preallocation_bytes > 0 && end > self.allocated && end < self.segment_bytes {
             // Recovery reads the unused space twice, so a log that is hardly written has little.
             let ahead = (end / 2).max(PREALLOCATION_BYTES_FIRST).min(self.preallocation_bytes);
             self.allocated = (end + ahead).next_multiple_of(PREALLOCATION_UNIT_BYTES);
@@ -182,7 +183,7 @@ impl Writer {
     /// Makes the segment durable, with exactly the length of its records.
     async fn finish(&mut self) -> Result<(), DiskError> {
         self.sync().await?;
-        if std::mem::take(&mut self.allocated) > 0 {
+        if std::mem::take(&mut self.allocated) > self.length {
             self.is_intact = false;
             self.file.truncate(self.length).await?;
             self.file.sync().await?;
