@@ -21,7 +21,7 @@ pub(super) async fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals) -> [Met
         },
         counter(
             "compaction_paused_seconds",
-            "Time that compactions have paused, because commits were waiting for the disk.",
+            "Time that compactions and flushes have paused, because commits were waiting for the disk.",
             one(node.engine().compaction_pauses().as_secs_f64()),
         ),
         gauge(

@@ -1,5 +1,5 @@
 //! The sizes of background reads and appends. On a slow device the WAL and clients' reads queue behind each of them, so they start small,
-//! and double while they are quick. A compaction also pauses between them while commits wait for the device.
+//! and double while they are quick. A flush or a compaction also pauses between them while commits wait for the device.
 
 use std::time::Duration;
 

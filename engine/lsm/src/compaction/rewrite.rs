@@ -113,7 +113,7 @@ pub(crate) trait Surroundings: Send {
     /// The disk space that the job must leave to other writers.
     fn bytes_kept_free(&self) -> u64;
     /// Leaves the disk to others after a read or an append that took this long, if they need it.
-    fn make_way(&self, took: Duration) -> impl Future<Output = ()> + Send;
+    fn make_way(&mut self, took: Duration) -> impl Future<Output = ()> + Send;
 }
 
 /// Rewrites the input. Syncs the output files but not their directory. Returns `None` if stopped.

@@ -17,7 +17,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::core::{Core, View};
-use super::flush::{Job as Making, SMALL_TABLE_BYTES, open_outputs, recorded};
+use super::flush::{Job as Making, Purpose, SMALL_TABLE_BYTES, open_outputs, recorded};
 use super::set_aside::SetAside;
 use super::watch::watched;
 use crate::compaction::{
@@ -288,7 +288,7 @@ async fn merge(core: &Arc<Core>, job: &Job) -> Result<Books, Error> {
     plan.created_micros = oldest.unwrap_or(plan.created_micros);
     let sources = inputs.iter().map(|run| Source::Run(RunCursor::new(run.clone(), UNCACHED))).collect();
     let cursor: MergeCursor<Source> = MergeCursor::new(sources);
-    let mut making = Making::in_background(core);
+    let mut making = Making::new(core, Purpose::Compaction);
     let input = Input { cursor, tombstones: &tombstones, readers: &readers, plan: &plan };
     let made = rewrite(core.world.disk(), input, &mut making).await;
     let (outputs, books) = match made {

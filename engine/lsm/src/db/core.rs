@@ -157,6 +157,8 @@ pub(super) struct Core {
     pub(super) closed: AtomicBool,
     /// Tells background tasks to exit: the engine was closed or its last handle dropped.
     pub(super) stopping: AtomicBool,
+    /// The highest sequence for whose flush a caller has waited.
+    pub(super) flush_awaited: AtomicU64,
     /// Notified when the corresponding background task may have work.
     pub(super) flush_bell: Notify,
     pub(super) compaction_bell: Notify,
@@ -266,6 +268,7 @@ impl Core {
     pub(super) async fn until_flushed(&self) -> Result<(), Error> {
         let Some(last) = self.view.load().frozen.first().map(|frozen| frozen.last) else { return Ok(()) };
         let failed_before = self.trouble().flushes_failed;
+        self.flush_awaited.fetch_max(last.0, Ordering::Relaxed);
         // Cut short any backoff, so that the caller gets the result of a fresh attempt.
         self.flush_bell.notify_one();
         loop {

@@ -18,6 +18,7 @@ use super::core::{Core, Frozen};
 use super::watch::watched;
 use crate::compaction::{Input, Output, OutputPlan, Surroundings, Survivors, pause_for_commit, rewrite};
 use crate::error::Error;
+use crate::format::Sequence;
 use crate::format::properties::Tally;
 use crate::merge::Stripes;
 use crate::merge::retain::Readers;
@@ -83,7 +84,7 @@ async fn flush(core: &Arc<Core>, frozen: &Arc<Frozen>) -> Result<(), Error> {
         plan.table_bytes = SMALL_TABLE_BYTES;
     }
     let began = core.world.clock().now();
-    let mut job = Job::new(core);
+    let mut job = Job::new(core, Purpose::Flush { last: frozen.last });
     let deleted = core.trouble().unflushed_deletions.clone();
     let mut omitted = Tally::default();
     let made = if let Some(deleted) = &deleted {
@@ -128,6 +129,8 @@ async fn flush(core: &Arc<Core>, frozen: &Arc<Frozen>) -> Result<(), Error> {
     probe("flush: the manifest names the new tables");
     core.trouble().unflushed_deletions.take_if(|deleted| deleted.newest <= frozen.last);
     core.counters.flushes.add(0, &books);
+    // A flush that writers wait for does not pause, so pauses say nothing about its throughput.
+    let began = began + job.paused;
     core.pressure.flushed(books.bytes_out, core.world.clock().now().saturating_since(began));
     core.pressure.let_go(core, frozen.memtable.allocated_bytes() as u64, began);
     linger(&core.world, "a flush waits before it removes the log").await;
@@ -226,22 +229,37 @@ pub(super) async fn remove_segments(core: &Core, first_needed: u32) {
     core.counters.wal_bytes.fetch_sub(removed_bytes, Ordering::Relaxed);
 }
 
+pub(super) enum Purpose {
+    /// Of the memtable that ends at this sequence.
+    Flush {
+        last: Sequence,
+    },
+    Compaction,
+    Reclaim,
+}
+
 /// Tracks the output files of a running flush or compaction, so that they can be removed if it fails.
 pub(super) struct Job<'a> {
     core: &'a Arc<Core>,
     begun: Vec<PathBuf>,
-    /// Whether it pauses for commits that wait for the disk.
-    makes_way: bool,
+    purpose: Purpose,
+    /// How long it has paused for commits that waited for the disk.
+    paused: Duration,
 }
 
 impl<'a> Job<'a> {
-    pub(super) fn new(core: &'a Arc<Core>) -> Self {
-        Self { core, begun: Vec::new(), makes_way: false }
+    pub(super) fn new(core: &'a Arc<Core>, purpose: Purpose) -> Self {
+        Self { core, begun: Vec::new(), purpose, paused: Duration::ZERO }
     }
 
-    /// A job for which no writer waits, unless the backlog grows.
-    pub(super) fn in_background(core: &'a Arc<Core>) -> Self {
-        Self { makes_way: true, ..Self::new(core) }
+    /// Whether a pause would delay writers or a caller.
+    fn is_urgent(&self) -> bool {
+        match self.purpose {
+            _ if self.core.pressure.is_throttling() => true,
+            Purpose::Flush { last } => self.core.is_flush_urgent(last),
+            Purpose::Compaction => false,
+            Purpose::Reclaim => true,
+        }
     }
 
     /// Removes the outputs. Any that remain are orphans, which the next open removes.
@@ -283,13 +301,13 @@ impl Surroundings for Job<'_> {
         self.core.bytes_kept_free()
     }
 
-    async fn make_way(&self, took: Duration) {
-        if !self.makes_way || self.core.pressure.is_throttling() {
-            return;
-        }
+    async fn make_way(&mut self, took: Duration) {
         let now = self.now();
-        if let Some(pause) = pause_for_commit(took, self.core.watchdog.commit.elapsed(now)) {
+        if let Some(pause) = pause_for_commit(took, self.core.watchdog.commit.elapsed(now))
+            && !self.is_urgent()
+        {
             probe("compaction: a job makes way for a commit");
+            self.paused += pause;
             self.core.counters.compaction_pause_micros.fetch_add(pause.as_micros() as u64, Ordering::Relaxed);
             self.core.world.clock().sleep_until(now + pause).await;
         }

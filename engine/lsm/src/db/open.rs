@@ -473,6 +473,7 @@ fn assemble(
         is_troubled: AtomicBool::new(false),
         closed: AtomicBool::new(false),
         stopping: AtomicBool::new(false),
+        flush_awaited: AtomicU64::new(0),
         flush_bell: Notify::new(),
         compaction_bell: Notify::new(),
         space_bell: Notify::new(),

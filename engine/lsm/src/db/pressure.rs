@@ -16,6 +16,7 @@ use std::time::Duration;
 use super::core::Core;
 use crate::compaction::{Debt, debt};
 use crate::error::Error;
+use crate::format::Sequence;
 use crate::world::{Clock, Instant, World, probe};
 
 /// The longest that a write waits, in nanoseconds.
@@ -32,6 +33,9 @@ const REMEMBERED: Duration = Duration::from_secs(10);
 
 /// The minimum memtable fill, in percent, for estimating its fill rate.
 const FILLED_LEAST: u64 = 25;
+
+/// Until the active memtable is this full, in percent, the flush of its predecessor can afford to pause.
+const FILLED_URGENT: u64 = 50;
 
 /// Full pressure, at which writes are limited to a quarter of the flush throughput.
 const FULL: u64 = 1_000;
@@ -170,6 +174,14 @@ impl Pressure {
 }
 
 impl Core {
+    /// Whether the flush of the memtable that ends at `last` must not pause: a caller waits for it, or memory or space is running out.
+    pub(super) fn is_flush_urgent(&self, last: Sequence) -> bool {
+        self.flush_awaited.load(Ordering::Relaxed) >= last.0
+            || self.view.load().frozen.len() > 1
+            || filled(self) >= FILLED_URGENT
+            || self.is_short_of_space()
+    }
+
     /// Fails if too many memtables await a flush to freeze another. It waits briefly first, because one large batch can exceed the limit
     /// on an idle disk.
     pub(super) async fn wait_for_memory(&self) -> Result<(), Error> {

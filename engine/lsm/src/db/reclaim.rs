@@ -21,7 +21,7 @@ use bytes::Bytes;
 use super::Db;
 use super::compact::{UNCACHED, remove_files, replace_with};
 use super::core::Core;
-use super::flush::{Job as Making, open_outputs};
+use super::flush::{Job as Making, Purpose, open_outputs};
 use super::handle::Handle;
 use super::watch::watched;
 use crate::compaction::{Claim, Input, Survivors, rewrite};
@@ -275,7 +275,7 @@ async fn replace_table(core: &Arc<Core>, (level, number): (usize, u64), deleted:
     // An earlier job may have merged or moved it.
     let open = core.view.load().shape.table(number).filter(|(now, _)| *now == level).map(|(_, open)| open.clone());
     let Some(open) = open else { return Ok(()) };
-    let mut making = Making::new(core);
+    let mut making = Making::new(core, Purpose::Reclaim);
     let replaced = async {
         let outputs = if is_deleted(&open.facts, deleted) {
             probe("reclaim: a fully deleted table is dropped");

@@ -28,6 +28,7 @@ use super::core::Core;
 use super::flush::RETRY_AFTER;
 use super::handle::Handle;
 use super::request::Request;
+use crate::compaction::pause_for_commit;
 use crate::erased::{AnyDisk, BoxFuture};
 use crate::error::Error;
 use crate::format::Sequence;
@@ -209,7 +210,7 @@ async fn fill_reserve(core: &Core) -> Result<(), DiskError> {
         core.counters.reserve_bytes_written.fetch_add(added, Ordering::Relaxed);
         let began = clock.now();
         let mut written = file.append(vec![noise]).await.map(drop);
-        let is_slow = clock.now().saturating_since(began) >= SLOW_WRITE;
+        let took = clock.now().saturating_since(began);
         if written.is_ok() && (length.is_multiple_of(SYNC_BYTES) || length >= wanted) {
             // Some file systems allocate only at sync. Sync in pieces, because `close` waits for it.
             written = file.sync().await;
@@ -221,8 +222,9 @@ async fn fill_reserve(core: &Core) -> Result<(), DiskError> {
             core.remove_reserve().await;
             return Err(error);
         }
-        if is_slow && length < wanted {
-            clock.sleep_until(clock.now() + SLOW_WRITE_PAUSE).await;
+        if took >= SLOW_WRITE && length < wanted {
+            let for_commit = pause_for_commit(took, core.watchdog.commit.elapsed(clock.now()));
+            clock.sleep_until(clock.now() + for_commit.unwrap_or_default().max(SLOW_WRITE_PAUSE)).await;
         }
     }
     // The reserve may have been removed while it was being filled.

@@ -73,7 +73,7 @@ impl<W: World> Db<W> {
         self.handle.core.watchdog.syncs.histogram()
     }
 
-    /// How long compactions have paused for commits that were waiting for the disk.
+    /// How long compactions and flushes have paused for commits that were waiting for the disk.
     #[doc(hidden)]
     pub fn compaction_pauses(&self) -> Duration {
         Duration::from_micros(self.handle.core.counters.compaction_pause_micros.load(Ordering::Relaxed))
