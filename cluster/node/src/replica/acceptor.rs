@@ -14,6 +14,7 @@
 use bytes::Bytes;
 use engine::world::{Clock, World, probe};
 use engine::{Batch, Entry, Expected, Sequence, Snapshot};
+use futures_util::future::join3;
 
 use super::promises::{partition_promise_key, promise_key, read, write};
 use super::{InlineKey, Refusal, Replica};
@@ -273,9 +274,12 @@ impl Replica {
     async fn find(&self, keys: &Keys) -> Result<Found, Refusal> {
         let reader = self.db.reader();
         self.dropped.check(self.placement.keyspace())?;
-        let (promised, promise_at) = promise_of(reader.get(&keys.promise).await)?;
-        let (partition, partition_at) = promise_of(reader.get(&keys.partition).await)?;
-        let row = reader.get(&keys.row).await.map_err(|error| Refusal::of_read(&error))?;
+        // On a busy disk, each read that misses the cache waits for a commit.
+        let (promise, partition, row) =
+            join3(reader.get(&keys.promise), reader.get(&keys.partition), reader.get(&keys.row)).await;
+        let (promised, promise_at) = promise_of(promise)?;
+        let (partition, partition_at) = promise_of(partition)?;
+        let row = row.map_err(|error| Refusal::of_read(&error))?;
         let row_at = at(row.as_ref());
         let row = row.map(|entry| self.decode(entry.value)).transpose()?;
         let of_key = Acceptor { promised, held: row.as_ref().map(Ballot::of) };
