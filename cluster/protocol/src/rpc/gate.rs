@@ -15,7 +15,7 @@ use std::time::Duration;
 use stormglass_world::{Clock, Instant, probe};
 use tokio::sync::oneshot;
 
-use super::window::{Ending, FEW, Sample, Window};
+use super::window::{Ending, FEW, QUEUE_ONE_IN, Sample, Window};
 
 /// With this many classes, the idle ones are forgotten.
 const CLASSES_MAX: usize = 4_096;
@@ -75,17 +75,23 @@ struct Class {
     /// Those that had waited long when their turn came during an overload. They start if no other waits, the newest first.
     passed_over: BTreeMap<Place, Waiter>,
     overloaded_until: Instant,
+    /// Until then, a request has recently started after a long wait.
+    backlogged_until: Instant,
     keys: BTreeMap<u64, KeyQueue>,
     round: u64,
     arrivals: u64,
 }
 
 impl Class {
+    fn size(&self, now: Instant) -> u32 {
+        self.window.size(now < self.overloaded_until.max(self.backlogged_until))
+    }
+
     fn has_room(&self, work: &Work, now: Instant) -> bool {
         // Requests that an outage has swallowed must not hide its end, so a full window that stands still admits one more.
         let stands_still =
             || now.saturating_since(self.last_change) >= self.window.patience(work.timeout) * work.units.div_ceil(FEW);
-        self.running < self.window.size(now < self.overloaded_until).min(work.running_max) || stands_still()
+        self.running < self.size(now).min(work.running_max) || stands_still()
     }
 
     /// Whether a small request is kept out only by keys that have three or more running.
@@ -94,7 +100,7 @@ impl Class {
             return false;
         }
         let alone = self.requests_by_key.iter().filter(|requests| **requests == 1).count() as u32;
-        let room = self.window.size(now < self.overloaded_until).min(BESIDE_HOT_KEYS);
+        let room = self.size(now).min(BESIDE_HOT_KEYS);
         alone < room && self.requests_by_key.iter().any(|requests| *requests > 2)
     }
 
@@ -147,8 +153,11 @@ impl Class {
     fn advance(&mut self, now: Instant) {
         while let Some((place, work)) = self.next(now)
             && self.has_room(&work, now)
-            && let Some(Waiter { start, .. }) = self.dequeue(place)
+            && let Some(Waiter { start, arrived, .. }) = self.dequeue(place)
         {
+            if now.saturating_since(arrived) > work.timeout / QUEUE_ONE_IN {
+                self.backlogged_until = now + work.timeout / 4;
+            }
             self.round = self.round.max(place.0);
             if start.send((self.running + work.units, now)).is_ok() {
                 self.start(&work, now);
@@ -282,6 +291,27 @@ mod tests {
         assert_eq!(hot.len(), 16);
         let others = [1, 1, 2, 3, 4, 5].map(enter);
         assert_eq!(others.each_ref().map(Option::is_some), [true, false, true, true, true, false]);
+    }
+
+    #[test]
+    fn a_long_wait_ends_the_tolerance_before_any_request_is_refused() {
+        let size_after = |waited| {
+            let (mut class, start) = (Class::default(), Instant::default());
+            let work = Work { units: 1, ..work(0, 0) };
+            let slow = Sample {
+                units: 1,
+                running: 8,
+                timeout: work.timeout,
+                took: work.timeout / 4,
+                ending: Ending::Succeeded,
+            };
+            class.window.record(slow, start + slow.took);
+            let (sender, _receiver) = oneshot::channel();
+            class.enqueue(Waiter { work, arrived: start, start: sender }).unwrap();
+            class.advance(start + waited);
+            class.size(start + waited)
+        };
+        assert_eq!([100, 150].map(|millis| size_after(Duration::from_millis(millis))), [8, 4]);
     }
 
     #[test]

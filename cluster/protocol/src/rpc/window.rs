@@ -15,7 +15,7 @@ const SIZE_UNUSED_MAX: f64 = 256.0;
 const SIZE_FIRST: f64 = 16.0;
 
 /// The part of a timeout that queues may take.
-const QUEUE_ONE_IN: u32 = 8;
+pub(super) const QUEUE_ONE_IN: u32 = 8;
 
 /// A write waits for the group commit before its own. On a hot key, it may also wait for three earlier writes that did so.
 const COMMITS_OF_A_WRITE: u32 = 8;
@@ -81,7 +81,7 @@ struct Round {
 #[derive(Debug)]
 pub struct Window {
     size: f64,
-    /// The least size until requests are refused, because latency varies for other reasons than load too.
+    /// The least size until requests wait long or are refused, because latency varies for other reasons than load too.
     tolerated: f64,
     /// The latency without a queue; zero before the first sample.
     unloaded: Duration,
@@ -122,7 +122,9 @@ impl Window {
 
     /// The latency that a request with this timeout should have.
     fn target(&self, timeout: Duration) -> Duration {
-        let headroom = self.unloaded.min(timeout.saturating_sub(self.unloaded) / QUEUE_ONE_IN);
+        // The part of `unloaded` above `lowest` may be the queue of other coordinators, so it earns little headroom.
+        let earned = (2 * self.lowest).clamp(self.unloaded / 4, self.unloaded);
+        let headroom = earned.min(timeout.saturating_sub(self.unloaded) / QUEUE_ONE_IN);
         (timeout.min(TIMEOUT_MAX) / QUEUE_ONE_IN).max(self.unloaded + headroom).max(Duration::from_millis(1))
     }
 
@@ -231,6 +233,15 @@ mod tests {
     fn waiting_for_a_slow_group_commit_is_not_overload() {
         assert!(settled(200, |running| 90 * running.min(4)) >= 200);
         assert!(settled_with_lag(200, Duration::from_millis(50), |running| 90 * running.min(4)) <= FEW);
+    }
+
+    #[test]
+    fn a_latency_that_has_risen_earns_less_headroom() {
+        let target = |lowest| {
+            let (unloaded, lowest) = (Duration::from_millis(100), Duration::from_millis(lowest));
+            Window { unloaded, lowest, ..Window::default() }.target(TIMEOUT_MAX).as_millis()
+        };
+        assert_eq!([100, 30, 5].map(target), [200, 160, 125]);
     }
 
     #[test]
