@@ -1,11 +1,6 @@
-# Found by `storm fuzz` in swarm, seed 12802170; 1 runs failed this way.
-# It fails with: recovery
-# Program: storm 0.1.5 0a1ac3f844a700cd. Another build may need another seed.
-# Replay it with: storm run THIS-FILE
 name: "generated from seed 12802170"
 about: >-
-  Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
-  disk damage and clocks.
+  A flush takes most of a disk of 120 kB/s, five seconds after an isolation.
 seed: 12802170
 generated: true
 cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }

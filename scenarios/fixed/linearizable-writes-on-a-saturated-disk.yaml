@@ -1,11 +1,6 @@
-# Found by `storm fuzz` in swarm, seed 12801292; 1 runs failed this way.
-# It fails with: overload
-# Program: storm 0.1.5 0a1ac3f844a700cd. Another build may need another seed.
-# Replay it with: storm run THIS-FILE
 name: "generated from seed 12801292"
 about: >-
-  Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
-  disk damage and clocks.
+  A spike of linearizable writes meets the first flush, on a slow disk without a block cache.
 seed: 12801292
 generated: true
 cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
