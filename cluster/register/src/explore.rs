@@ -35,6 +35,8 @@ enum Rule {
     PromiseEndsWithItsEpoch,
     /// A replica that has lost its promises serves again only after an epoch that concerns every keyspace.
     LostPromisesNeedAFence,
+    /// A request does not outlast an epoch that voids its ballot.
+    OldRequestsAreRefused,
 }
 
 /// What the second epoch is.
@@ -44,8 +46,10 @@ enum Second {
     ClusterWide,
     /// The same, and a replica may lose its promises before it.
     Healing,
-    /// It concerns another keyspace or partition. Replicas refuse requests of the first epoch, but ballots keep its number.
+    /// It concerns another partition. Replicas refuse requests of the first epoch, but ballots keep its number.
     Scoped,
+    /// It concerns another keyspace. Replicas also serve requests of the first epoch, and may forget the second in a restart.
+    Outlasted,
 }
 
 /// A proposer. It makes one write for each stamp, and its own replica is that of its node.
@@ -121,7 +125,15 @@ impl Model {
     }
 
     fn ballot_epoch(&self, epoch: u64) -> u64 {
-        if self.second == Second::Scoped { epoch.min(1) } else { epoch }
+        if self.keeps_ballots() { epoch.min(1) } else { epoch }
+    }
+
+    fn keeps_ballots(&self) -> bool {
+        matches!(self.second, Second::Scoped | Second::Outlasted)
+    }
+
+    fn refuses(&self, replica: &Replica, epoch: u64) -> bool {
+        replica.epoch > epoch && self.second != Second::Outlasted && self.has(Rule::OldRequestsAreRefused)
     }
 
     fn rank(&self, row: Option<Row>) -> Option<Ballot> {
@@ -159,7 +171,7 @@ impl Model {
     fn ask(&self, mut state: State, proposer: usize, to: usize) -> Option<State> {
         let (role, progress) = (&self.roles[proposer], &mut state.proposers[proposer]);
         let time = *role.stamps.get(progress.proposed.len())?;
-        let keeps_promise = self.second == Second::Scoped || !self.has(Rule::PromiseEndsWithItsEpoch);
+        let keeps_promise = self.keeps_ballots() || !self.has(Rule::PromiseEndsWithItsEpoch);
         let has_learned = role.outlives_epoch.is_some_and(|proposals| progress.proposed.len() >= proposals);
         let epoch = role.epoch + u64::from(progress.leadership.is_some() && keeps_promise && has_learned);
         let ballot = role.ballot(self.ballot_epoch(epoch), time);
@@ -171,7 +183,7 @@ impl Model {
             return (to == 0).then(|| self.propose(state, proposer, (epoch, ballot), own_row)).flatten();
         }
         let replica = &mut state.replicas[to];
-        if progress.heard & (1 << to) != 0 || replica.epoch > epoch {
+        if progress.heard & (1 << to) != 0 || self.refuses(replica, epoch) {
             return None;
         }
         replica.epoch = epoch;
@@ -225,7 +237,7 @@ impl Model {
 
     fn accept(&self, mut state: State, proposer: usize, row: Row, to: usize) -> Option<State> {
         let replica = &mut state.replicas[to];
-        if replica.epoch > row.sent_in {
+        if self.refuses(replica, row.sent_in) {
             return None;
         }
         replica.epoch = row.sent_in;
@@ -316,7 +328,7 @@ fn no_chosen_write_is_lost_in_any_order_of_events() {
 
 #[test]
 fn an_epoch_for_another_keyspace_or_partition_loses_no_write_but_is_no_fence() {
-    for second in [Second::Scoped, Second::Healing] {
+    for second in [Second::Scoped, Second::Outlasted, Second::Healing] {
         for roles in [NEW_EPOCH, EPOCH_BETWEEN_WRITES, PER_KEY_IN_TWO_EPOCHS] {
             let (states, successions) =
                 Model { roles, second, left_out: None }.explore().unwrap_or_else(|state| panic!("{state:#?}"));
@@ -337,6 +349,7 @@ fn each_rule_is_needed() {
         (Rule::OwnRowIsOfThisPromise, TAKEOVER),
         (Rule::ReadsNeedThePromise, TAKEOVER),
         (Rule::PromiseIsGivenOnce, RESTART),
+        (Rule::OldRequestsAreRefused, PER_KEY_IN_TWO_EPOCHS),
         (Rule::PromiseEndsWithItsEpoch, NEW_EPOCH),
     ];
     let is_dispensable = |(rule, roles): &(Rule, &'static [Role])| {
