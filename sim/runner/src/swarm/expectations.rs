@@ -20,8 +20,8 @@ use super::RECOVERY_MICROS;
 use super::agreement::is_recognisably_old_copy;
 use crate::history::OperationKind;
 use crate::scenario::{
-    Budget, Check, Comparison, Coordinators, Durability, Fault, KeyspaceKind, Metric, Operator, ReadBy, Scenario, Unit,
-    near_node,
+    Budget, Check, Comparison, Coordinators, Durability, Fault, KeyspaceKind, Metric, NodeChoice, Operator, ReadBy,
+    Scenario, Unit, near_node,
 };
 use crate::world::DiskFault;
 
@@ -35,6 +35,22 @@ fn local_quorums_intersect(plan: &Scenario) -> bool {
         && cluster.replication == cluster.node_count
         && workload.coordinators == Coordinators::Any
         && (0..workload.client_count).all(|client| centre(client) == centre(0))
+}
+
+fn fails_syncs(action: &Fault) -> bool {
+    matches!(action, Fault::Disk { fault: DiskFault::SyncError, .. } | Fault::ReadOnlyDisk { .. })
+}
+
+/// Whether one node may get both lying and failing syncs.
+fn fails_after_a_lie(plan: &Scenario) -> bool {
+    let actions = || plan.faults.iter().map(|fault| &fault.action);
+    let mut lies = actions().filter(|action| matches!(action, Fault::Disk { fault: DiskFault::LyingSync, .. }));
+    let node_of = |action: &Fault| action.clone().node_mut().copied();
+    let may_share_a_node = |lie: &Fault, failure: &Fault| match (node_of(lie), node_of(failure)) {
+        (Some(NodeChoice::Named(first)), Some(NodeChoice::Named(second))) => first == second,
+        _ => true,
+    };
+    lies.any(|lie| actions().any(|action| fails_syncs(action) && may_share_a_node(lie, action)))
 }
 
 /// An old disk copy that the group recognises is rebuilt before it serves, so it costs no more than an empty disk.
@@ -95,11 +111,8 @@ fn guarantees(plan: &Scenario) -> Vec<Check> {
     let remembers = plan.workload.remembers && plan.workload.read_by == ReadBy::Get;
     let are_cells = kind == Some(KeyspaceKind::Wide);
     // After a failed sync, an acknowledged write may be in the page cache alone. The disks then cannot decide whether it was ever lost.
-    let fails_syncs =
-        |action: &Fault| matches!(action, Fault::Disk { fault: DiskFault::SyncError, .. } | Fault::ReadOnlyDisk { .. });
     let failing = plan.faults.iter().filter(|fault| fails_syncs(&fault.action)).count();
-    let lies = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Disk { fault: DiskFault::LyingSync, .. }));
-    let acknowledges_unsynced = plan.cluster.durability != Durability::Always || lies;
+    let acknowledges_unsynced = plan.cluster.durability != Durability::Always || fails_after_a_lie(plan);
     let hides_writes = acknowledges_unsynced && failing > 0 && failing + budget.damaged >= budget.write;
     let demands = [
         (keeps, Check::Bound(Metric::LostWrites, NONE)),
