@@ -293,7 +293,8 @@ impl CellReader<'_> {
                 return Err(Error::not_applied(ErrorCode::Timeout, reason));
             }
             // Pages and single cells may keep coming from different quorums, and the read would repeat itself until its deadline.
-            terms.awaits_holders = true;
+            // But the only holder may have fallen silent, and then the next page comes from the others.
+            terms.awaits_holders = !terms.awaits_holders;
         }
     }
 
@@ -337,6 +338,7 @@ impl CellReader<'_> {
                 several.push(cell);
             }
             let left = terms.deadline.saturating_since(self.world.clock().now());
+            let left = if terms.awaits_holders { left / 2 } else { left };
             let read = several.iter().filter_map(|cell| match cell {
                 Merged::Differs(key, seen) | Merged::Hides(key, seen) => {
                     let token = terms.awaits_holders.then_some(*seen);
@@ -357,7 +359,12 @@ impl CellReader<'_> {
                 let Some((read, late)) = read.next() else { continue };
                 drop(late);
                 *newer_epoch = (*newer_epoch).max(read.newer_epoch);
-                let row = read.completed.result?.map(|read| read.row);
+                let row = match read.completed.result {
+                    Err(error) if terms.awaits_holders && error.code == ErrorCode::Timeout => {
+                        return Ok((CellsFound::default(), true));
+                    }
+                    result => result?.map(|read| read.row),
+                };
                 if let Some(stamp) = hidden_by {
                     // This quorum may lack the tombstone, so the cells that it hides could reappear for the next reader.
                     has_vanished |= row.is_none_or(|row| row.stamp < stamp);
