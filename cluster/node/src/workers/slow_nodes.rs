@@ -1,4 +1,5 @@
 //! Compares the latencies of the other nodes while anything is slow, and takes the metadata leadership from a slow node.
+//! It also tells admission how far away a majority is.
 //! A sample is a round trip on the data connection, plus the time for which the peer's disk has been on its current write.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,7 +53,7 @@ impl SlowNodeDetector {
             .collect();
         // With this node, these many are a majority.
         let needed = (members.len() / 2).max(1);
-        if peers.len() <= needed {
+        if peers.len() < needed {
             self.survey = Survey::default();
             return;
         }
@@ -82,6 +83,16 @@ impl SlowNodeDetector {
             let mut sorted: Vec<Duration> = latencies.values().flatten().copied().collect();
             sorted.sort_unstable();
             majority = sorted.get(needed - 1).copied().filter(|took| *took < ROUND_TIMEOUT);
+        }
+        let mut round_trips: Vec<Duration> = bypassing.values().copied().collect();
+        round_trips.sort_unstable();
+        if let Some(&round_trip) = round_trips.get(needed - 1) {
+            self.context.flow.gate.record_distance(round_trip, clock).await;
+        }
+        // A bare majority has no node to spare for a role.
+        if peers.len() == needed {
+            self.survey = Survey::default();
+            return;
         }
         for (node, latency) in &mut bypassing {
             *latency += disks.get(node).copied().unwrap_or_default();

@@ -15,7 +15,8 @@ use std::time::Duration;
 use stormglass_world::{Clock, Instant, probe};
 use tokio::sync::oneshot;
 
-use super::window::{Ending, FEW, QUEUE_ONE_IN, Sample, Window};
+use super::distance::Distance;
+use super::window::{Ending, FEW, QUEUE_ONE_IN, Sample, TIMEOUT_MAX, Window};
 
 /// With this many classes, the idle ones are forgotten.
 const CLASSES_MAX: usize = 4_096;
@@ -170,6 +171,7 @@ impl Class {
 #[derive(Default)]
 pub struct Gate {
     classes: Mutex<BTreeMap<u64, Class>>,
+    distance: Mutex<Distance>,
 }
 
 /// An admitted request's share of its window.
@@ -184,6 +186,18 @@ pub struct Pass<'g> {
 impl Gate {
     fn classes(&self) -> MutexGuard<'_, BTreeMap<u64, Class>> {
         self.classes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn distance(&self) -> MutexGuard<'_, Distance> {
+        self.distance.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Notes how long a majority has just taken to answer a probe.
+    pub async fn record_distance(&self, round_trip: Duration, clock: &impl Clock) {
+        let due = clock.now() + Duration::from_millis(1);
+        clock.sleep_until(due).await;
+        let now = clock.now();
+        self.distance().record(round_trip, now.saturating_since(due), now);
     }
 
     fn pass(&self, work: Work, running: u32, began: Instant) -> Pass<'_> {
@@ -249,6 +263,10 @@ impl Drop for Pass<'_> {
     fn drop(&mut self) {
         let Work { class, units, timeout, .. } = self.work;
         let (ending, now) = self.ended.unwrap_or((Ending::Failed, self.began));
+        let took = now.saturating_since(self.began);
+        // A request that is quicker than any target needs no allowance, and takes no further lock.
+        let is_quick = took < timeout.min(TIMEOUT_MAX) / (4 * QUEUE_ONE_IN);
+        let round_trip = if is_quick { Duration::ZERO } else { self.gate.distance().round_trip(now) };
         let mut classes = self.gate.classes();
         let Some(class) = classes.get_mut(&class) else { return };
         class.running -= units;
@@ -256,10 +274,7 @@ impl Drop for Pass<'_> {
         if ending.is_success() {
             class.last_change = now;
         }
-        class.window.record(
-            Sample { units, running: self.running, timeout, took: now.saturating_since(self.began), ending },
-            now,
-        );
+        class.window.record(Sample { units, running: self.running, timeout, took, round_trip, ending }, now);
         class.advance(now);
     }
 }
@@ -303,6 +318,7 @@ mod tests {
                 running: 8,
                 timeout: work.timeout,
                 took: work.timeout / 4,
+                round_trip: Duration::ZERO,
                 ending: Ending::Succeeded,
             };
             class.window.record(slow, start + slow.took);

@@ -11,6 +11,7 @@
 //! request runs once ([`Duplicates`]), because each execution would get a new stamp. [`Slots`] and `window.rs` bound the work in progress.
 //! This module never retries; only the caller knows whether that is safe.
 
+mod distance;
 mod duplicates;
 mod exchange;
 #[doc(hidden)]

@@ -20,11 +20,14 @@ pub(super) const QUEUE_ONE_IN: u32 = 8;
 /// A write waits for the group commit before its own. On a hot key, it may also wait for three earlier writes that did so.
 const COMMITS_OF_A_WRITE: u32 = 8;
 
+/// A linearizable write may be forwarded, read and accepted. The rest is headroom. Requests of several units get twice as many.
+const ROUND_TRIPS_OF_A_WRITE: u32 = 5;
+
 /// Requests that get no answer at all do not close a window below this.
 pub const FEW: u32 = 8;
 
 /// A longer timeout does not lengthen the queues, in which other requests wait too.
-const TIMEOUT_MAX: Duration = Duration::from_secs(1);
+pub(super) const TIMEOUT_MAX: Duration = Duration::from_secs(1);
 
 /// What a request says about the load.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,7 +57,16 @@ pub struct Sample {
     pub running: u32,
     pub timeout: Duration,
     pub took: Duration,
+    /// To a majority of the nodes, without any queue; zero if it is unknown.
+    pub round_trip: Duration,
     pub ending: Ending,
+}
+
+impl Sample {
+    /// The latency that distance can explain.
+    fn travel_time(&self) -> Duration {
+        (ROUND_TRIPS_OF_A_WRITE * self.units.min(2) * self.round_trip).min(self.timeout * 3 / 4)
+    }
 }
 
 /// The sums over some samples.
@@ -144,12 +156,15 @@ impl Window {
     }
 
     pub fn record(&mut self, sample: Sample, now: Instant) {
-        let Sample { units, running, timeout, took, ending } = sample;
+        let Sample { units, running, timeout, took, ending, .. } = sample;
         if ending == Ending::Succeeded && running <= units.max(harmless(took, timeout).ceil() as u32) {
             self.unloaded = if self.unloaded.is_zero() { took } else { (self.unloaded + took) / 2 };
             self.lowest = if self.lowest.is_zero() { self.unloaded } else { self.lowest.min(self.unloaded) };
         }
         let mut target = self.target(timeout);
+        if ending == Ending::Succeeded {
+            target = target.max(sample.travel_time());
+        }
         // A larger request is slow for its bytes.
         if ending == Ending::Succeeded && units == 1 && now < self.idle_until {
             target = target.max(self.commit_latency(timeout));
@@ -217,7 +232,10 @@ mod tests {
                 let ending = if took < TIMEOUT_MAX { Ending::Succeeded } else { Ending::TooSlow };
                 now = now + took / running;
                 window.record_start(lag, now);
-                window.record(Sample { units: 1, running, timeout: TIMEOUT_MAX, took, ending }, now);
+                window.record(
+                    Sample { units: 1, running, timeout: TIMEOUT_MAX, took, round_trip: Duration::ZERO, ending },
+                    now,
+                );
             }
         }
         window.size(true)
