@@ -13,9 +13,9 @@ use stormglass_harness::load::{LoadCheck, MachinePlan, Spike};
 use super::{SECOND, agreement, setting, small};
 use crate::fault::dice::{latency, one_of};
 use crate::scenario::{
-    Check, Coordinators, DataModel, Fault, FaultEntry, GC_GRACE_MICROS, KeyDistribution, Latency, Member,
-    MessageVerdict, NodeChoice, PerKind, Power, ReadBy, Scenario, Start, TimeRange, Victims, WorkloadKind,
-    WorkloadSettings,
+    Check, Comparison, Coordinators, DataModel, Fault, FaultEntry, GC_GRACE_MICROS, KeyDistribution, Latency, Member,
+    MessageVerdict, NodeChoice, Operator, PerKind, Power, ReadBy, Scenario, Selection, Start, TimeRange, Unit, Victims,
+    WorkloadKind, WorkloadSettings,
 };
 use crate::world::{Hit, Resources};
 
@@ -26,11 +26,15 @@ const PER_SECOND: u64 = 50;
 const TROUBLE_MICROS: u64 = SECOND;
 const GRACE_MICROS: u64 = 5 * SECOND;
 
-/// A plan with only its load checks.
+/// A plan with only the checks of its trouble.
 pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
     let mut plan = setting::draw(seed, &mut rng.fork("setting"));
     let rng = &mut rng.fork("loaded");
     healthy_cluster(&mut plan, rng);
+    if rng.fork("distance").chance(1, 20) {
+        plan.expect = vec![distance(&mut plan, rng)];
+        return plan;
+    }
     // Seeds take these in turn, so that a short campaign leaves none out.
     let troubles = [outage, grey_failure, spike, large_values, scans];
     let checks = troubles[(seed % troubles.len() as u64) as usize](&mut plan, rng);
@@ -180,6 +184,23 @@ fn grey_failure(plan: &mut Scenario, rng: &mut Rng) -> Vec<LoadCheck> {
     add_fault(plan, action, None, rng);
     plan.workload.duration_micros = TROUBLE_MICROS + GRACE_MICROS + 3 * SECOND;
     vec![LoadCheck::GreyFailure { micros: GRACE_MICROS }]
+}
+
+/// All links stay slow, but have no queues. That is no overload.
+fn distance(plan: &mut Scenario, rng: &mut Rng) -> Check {
+    let target = one_of(rng, &[WorkloadKind::Registers, WorkloadKind::Registers, WorkloadKind::Keyspace]);
+    set_target(plan, target);
+    plan.workload.key_count = 10_000;
+    plan.workload.distribution = KeyDistribution::Uniform;
+    plan.workload.operations_per_second = 4 * PER_SECOND;
+    plan.workload.value_bytes_least = 16;
+    plan.workload.value_bytes_most = 100;
+    plan.workload.duration_micros = TROUBLE_MICROS + GRACE_MICROS;
+    let micros = one_of(rng, &[25_000, 50_000, 75_000]);
+    let latency = Some(Latency { median_micros: micros, p99_micros: micros * 11 / 10 });
+    add_fault(plan, Fault::Network { latency, loss_ppm: None, duplicate_ppm: None }, None, rng);
+    let is = Comparison { operator: Operator::AtLeast, bound: 900_000, unit: Unit::Share };
+    Check::Availability { of: Selection::default(), is }
 }
 
 /// About three times what the machines can serve.
