@@ -268,7 +268,6 @@ impl Core {
     pub(super) async fn until_flushed(&self) -> Result<(), Error> {
         let Some(last) = self.view.load().frozen.first().map(|frozen| frozen.last) else { return Ok(()) };
         let failed_before = self.trouble().flushes_failed;
-        self.flush_awaited.fetch_max(last.0, Ordering::Relaxed);
         // Cut short any backoff, so that the caller gets the result of a fresh attempt.
         self.flush_bell.notify_one();
         loop {

@@ -258,7 +258,7 @@ impl<'a> Job<'a> {
             _ if self.core.pressure.is_throttling() => true,
             Purpose::Flush { last } => self.core.is_flush_urgent(last),
             Purpose::Compaction => false,
-            Purpose::Reclaim => true,
+            Purpose::Reclaim => self.core.is_short_of_space(),
         }
     }
 

@@ -215,8 +215,17 @@ impl Handle {
     pub(super) fn flush(&self) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             self.ask(Request::Freeze).await?;
+            if let Some(newest) = self.core.view.load().frozen.first() {
+                self.core.flush_awaited.fetch_max(newest.last.0, Ordering::Relaxed);
+            }
             self.core.until_flushed().await
         })
+    }
+
+    /// Like [`Self::flush`], but the flush may pause for commits.
+    pub(super) async fn flush_in_background(&self) -> Result<(), Error> {
+        self.ask(Request::Freeze).await?;
+        self.core.until_flushed().await
     }
 
     #[inline(never)]

@@ -135,7 +135,7 @@ impl ReclaimerState {
             let mut no_space = core.trouble().out_of_space.clone().filter(|_| !view.frozen.is_empty());
             drop(view);
             if no_space.is_none() && (frees_log || (is_unflushed && !chosen.is_empty())) {
-                match self.db.flush().await {
+                match self.db.flush_in_background().await {
                     Err(Error::OutOfSpace { cause }) => {
                         probe("reclaim: a flush finds no space");
                         no_space = Some(cause);
