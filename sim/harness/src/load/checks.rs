@@ -59,8 +59,8 @@ pub struct Subject<'s> {
     pub duration_micros: u64,
     pub per_second: u64,
     pub timeout_micros: u64,
-    /// From the start of a planned rebalance to the last moment at which this run moved data.
-    pub rebalance: Option<Range<u64>>,
+    /// When this run was moving data, or taking a backup.
+    pub bulk_work: Vec<Range<u64>>,
     pub record: &'s LoadRecord,
     pub run_twin: &'s dyn Fn(Twin) -> LoadRecord,
 }
@@ -228,7 +228,7 @@ impl Subject<'_> {
         let control = Tally::of(twin.attempts.iter().filter(counts)).into_control()?;
         twin.check_room(&during)?;
         let own = Tally::of(self.record.attempts.iter().filter(counts));
-        let percent_min = if self.pays_for_rebalance(&during, &twin) { 50 } else { 95 };
+        let percent_min = if self.pays_for_bulk_work(&during, &twin) { 50 } else { 95 };
         let what = format!(
             "goodput stays low: {} operations succeed, against {} in the twin,",
             own.completed, control.completed
@@ -240,11 +240,14 @@ impl Subject<'_> {
         })
     }
 
-    /// Whether a fault has delayed a rebalance into this period, which saturated the twin earlier. Only a collapse is then due to the fault.
-    fn pays_for_rebalance(&self, during: &Range<u64>, twin: &LoadRecord) -> bool {
-        let Some(rebalance) = self.rebalance.as_ref().filter(|it| it.end > during.start) else { return false };
+    /// Whether a fault has delayed such work into this period, which saturated the twin earlier. Only a collapse is then due to the fault.
+    fn pays_for_bulk_work(&self, during: &Range<u64>, twin: &LoadRecord) -> bool {
+        let episodes = self.record.episodes.iter().map(|episode| episode.during.end - episode.during.start);
+        let delay = episodes.fold(0, u64::saturating_add);
+        let delayed = self.bulk_work.iter().filter(|work| work.end > during.start);
         let length = during.end - during.start;
-        let mut starts = (rebalance.start..during.start).step_by(SECOND as usize);
+        let mut starts =
+            delayed.flat_map(|work| (work.start.saturating_sub(delay)..during.start).step_by(SECOND as usize));
         starts.any(|start| twin.check_room(&(start..start + length)).is_err())
     }
 

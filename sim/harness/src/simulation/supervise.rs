@@ -128,7 +128,7 @@ fn evaluate<S: System, W: Workload<S>>(
         duration_micros: scenario.duration_micros,
         per_second: scenario.operations_per_second,
         timeout_micros: scenario.timeout_micros,
-        rebalance: None,
+        bulk_work: Vec::new(),
         record: &executed.record.load,
         run_twin: &run_twin,
     };

@@ -110,8 +110,8 @@ pub(super) struct Timeline {
 pub type Overlaps = BTreeSet<(&'static str, Feature)>;
 
 impl Timeline {
-    pub(super) fn last_active(&self, wanted: Feature) -> Option<u64> {
-        self.features.iter().filter(|(feature, _)| *feature == wanted).map(|(_, during)| during.end).max()
+    pub(super) fn periods_of(&self, wanted: Feature) -> impl Iterator<Item = &Range<u64>> {
+        self.features.iter().filter(move |(feature, _)| *feature == wanted).map(|(_, during)| during)
     }
 
     pub(super) fn overlaps(&self) -> Overlaps {

@@ -76,7 +76,12 @@ pub(super) async fn finish(
 
 /// The verdict rows of the load checks, and the CPU time of their twins.
 pub(super) fn judge(plan: &Scenario, seed: u64, observed: &Observed) -> (Vec<ExpectationFact>, u64) {
-    let moved_until = observed.timeline.last_active(Feature::Move).unwrap_or(0).saturating_sub(observed.zero_micros);
+    let since_zero = |micros: u64| micros.saturating_sub(observed.zero_micros);
+    let moved_until = observed.timeline.periods_of(Feature::Move).map(|during| since_zero(during.end)).max();
+    let rebalance = plan.operator.joins_micros.map(|joins| joins..moved_until.unwrap_or(0));
+    let backups = observed.timeline.periods_of(Feature::Backup);
+    let backups = backups.map(|during| since_zero(during.start)..since_zero(during.end));
+    let backups = backups.filter(|during| during.start < plan.workload.duration_micros);
     let cpu_micros = std::cell::Cell::new(0);
     let run_twin = |Twin { load, faults, duration_micros, check }| {
         let mut twin = Scenario { load, faults, expect: vec![Check::Load(check)], ..plan.clone() };
@@ -97,7 +102,7 @@ pub(super) fn judge(plan: &Scenario, seed: u64, observed: &Observed) -> (Vec<Exp
         duration_micros: plan.workload.duration_micros,
         per_second: plan.workload.operations_per_second,
         timeout_micros: plan.cluster.coordinator_timeout_micros.min(plan.workload.client_timeout_micros),
-        rebalance: plan.operator.joins_micros.map(|joins| joins..moved_until),
+        bulk_work: rebalance.into_iter().chain(backups).collect(),
         record: &observed.load,
         run_twin: &run_twin,
     };

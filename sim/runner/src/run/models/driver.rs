@@ -260,7 +260,10 @@ impl Driver {
             session.require_current_metadata();
             session.is_change_everywhere()
         };
-        let name = restore::copy(session, &self.keyspaces[keyspace].name).await.map_err(not_yet)?;
+        let began = session.simulator.now_micros();
+        let copied = restore::copy(session, &self.keyspaces[keyspace].name).await;
+        session.cluster.activity.note_feature(crate::run::Feature::Backup, began..session.simulator.now_micros());
+        let name = copied.map_err(not_yet)?;
         let mut definitions = self.definitions(session);
         // Like a backfill, a restore gives rows new versions.
         definitions[keyspace].was_migrated = true;
