@@ -255,8 +255,8 @@ impl<'a> Job<'a> {
     /// Whether a pause would delay writers or a caller.
     fn is_urgent(&self) -> bool {
         match self.purpose {
-            _ if self.core.pressure.is_throttling() => true,
             Purpose::Flush { last } => self.core.is_flush_urgent(last),
+            _ if self.core.pressure.is_throttling() => true,
             Purpose::Compaction => false,
             Purpose::Reclaim => self.core.is_short_of_space(),
         }
