@@ -8,8 +8,12 @@ fn file(machines: &str, workload: &str) -> WorkloadFile {
         .unwrap()
 }
 
+/// The median of three seeds, because one estimate varies by about 4% with the balance of the nodes.
 fn capacity(file: &WorkloadFile) -> Saturation {
-    saturation::search(file, saturation::guess(file), 1, &Work::QUIET).unwrap().unwrap()
+    let search = |seed| saturation::search(file, saturation::guess(file), seed, &Work::QUIET).unwrap().unwrap();
+    let mut found = [1, 2, 3].map(search);
+    found.sort_by(|one, other| one.capacity().total_cmp(&other.capacity()));
+    found[1]
 }
 
 #[test]
