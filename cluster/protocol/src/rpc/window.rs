@@ -17,8 +17,11 @@ const SIZE_FIRST: f64 = 16.0;
 /// The part of a timeout that queues may take.
 pub(super) const QUEUE_ONE_IN: u32 = 8;
 
-/// A write waits for the group commit before its own. On a hot key, it may also wait for three earlier writes that did so.
-const COMMITS_OF_A_WRITE: u32 = 8;
+/// On a hot key, a write may wait for three earlier ones, each of which waits for group commits as a lone write does.
+const WRITES_IN_A_ROW: u32 = 4;
+
+/// A task that starts this much sooner than a lone request ends has met no queue for a processor.
+const LAG_ONE_IN: u32 = 8;
 
 /// A linearizable write may be forwarded, read and accepted. The rest is headroom. Requests of several units get twice as many.
 const ROUND_TRIPS_OF_A_WRITE: u32 = 5;
@@ -79,6 +82,30 @@ struct Sums {
     took: Duration,
 }
 
+/// The lowest mean of `FEW` consecutive latencies. A single one may be lucky, such as a commit that starts no WAL segment.
+#[derive(Debug, Default)]
+struct LowestMean {
+    lowest: Option<Duration>,
+    sum: Duration,
+    count: u32,
+}
+
+impl LowestMean {
+    fn record(&mut self, took: Duration) {
+        self.sum += took;
+        self.count += 1;
+        if self.count == FEW {
+            let mean = self.sum / FEW;
+            *self = Self { lowest: Some(self.lowest.unwrap_or(mean).min(mean)), ..Self::default() };
+        }
+    }
+
+    /// Until there are enough samples, the mean of all. Zero without any.
+    fn get(&self) -> Duration {
+        self.lowest.unwrap_or_else(|| self.sum / self.count.max(1))
+    }
+}
+
 /// The samples between two changes of the size.
 #[derive(Debug, Default)]
 struct Round {
@@ -97,12 +124,14 @@ pub struct Window {
     tolerated: f64,
     /// The latency without a queue; zero before the first sample.
     unloaded: Duration,
-    /// The lowest that `unloaded` has been, which the load of other classes cannot raise.
-    lowest: Duration,
+    /// Of the samples for `unloaded`. The load of other classes cannot raise it.
+    lowest: LowestMean,
     /// The mean latency of the last successes.
     recent: Duration,
     /// Until then, the processors are known to have no queue.
     idle_until: Instant,
+    /// Until then, a request has recently been slower than group commits explain.
+    queued_until: Instant,
     round: Round,
 }
 
@@ -112,9 +141,10 @@ impl Default for Window {
             size: SIZE_FIRST,
             tolerated: SIZE_FIRST,
             unloaded: Duration::ZERO,
-            lowest: Duration::ZERO,
+            lowest: LowestMean::default(),
             recent: Duration::ZERO,
             idle_until: Instant::default(),
+            queued_until: Instant::default(),
             round: Round::default(),
         }
     }
@@ -135,14 +165,14 @@ impl Window {
     /// The latency that a request with this timeout should have.
     fn target(&self, timeout: Duration) -> Duration {
         // The part of `unloaded` above `lowest` may be the queue of other coordinators, so it earns little headroom.
-        let earned = (2 * self.lowest).clamp(self.unloaded / 4, self.unloaded);
+        let earned = (2 * self.lowest.get()).clamp(self.unloaded / 4, self.unloaded);
         let headroom = earned.min(timeout.saturating_sub(self.unloaded) / QUEUE_ONE_IN);
         (timeout.min(TIMEOUT_MAX) / QUEUE_ONE_IN).max(self.unloaded + headroom).max(Duration::from_millis(1))
     }
 
     /// The latency that group commits can explain. A smaller window would hardly shorten it.
     fn commit_latency(&self, timeout: Duration) -> Duration {
-        (COMMITS_OF_A_WRITE * self.lowest).min(timeout.min(TIMEOUT_MAX) / 2)
+        (WRITES_IN_A_ROW * self.lowest.get()).min(timeout.min(TIMEOUT_MAX) / 2)
     }
 
     /// If no request ends for this long, those that run are probably lost.
@@ -152,21 +182,24 @@ impl Window {
 
     /// Notes how long an admitted request had to wait for a processor.
     pub fn record_start(&mut self, lag: Duration, now: Instant) {
-        self.idle_until = if lag * COMMITS_OF_A_WRITE < self.lowest { now + TIMEOUT_MAX } else { now };
+        self.idle_until = if lag * LAG_ONE_IN < self.lowest.get() { now + TIMEOUT_MAX } else { now };
     }
 
     pub fn record(&mut self, sample: Sample, now: Instant) {
         let Sample { units, running, timeout, took, ending, .. } = sample;
         if ending == Ending::Succeeded && running <= units.max(harmless(took, timeout).ceil() as u32) {
             self.unloaded = if self.unloaded.is_zero() { took } else { (self.unloaded + took) / 2 };
-            self.lowest = if self.lowest.is_zero() { self.unloaded } else { self.lowest.min(self.unloaded) };
+            self.lowest.record(took);
         }
         let mut target = self.target(timeout);
         if ending == Ending::Succeeded {
             target = target.max(sample.travel_time());
         }
+        if ending != Ending::Unanswered && took > timeout.min(TIMEOUT_MAX) * 2 / 3 {
+            self.queued_until = now + TIMEOUT_MAX;
+        }
         // A larger request is slow for its bytes.
-        if ending == Ending::Succeeded && units == 1 && now < self.idle_until {
+        if ending == Ending::Succeeded && units == 1 && (self.queued_until..self.idle_until).contains(&now) {
             target = target.max(self.commit_latency(timeout));
         }
         let round = &mut self.round;
@@ -254,12 +287,34 @@ mod tests {
     }
 
     #[test]
+    fn a_tail_near_the_timeout_is_not_explained_by_group_commits() {
+        let count = std::cell::Cell::new(0);
+        let millis = |running: u32| {
+            count.set(count.get() + 1);
+            if running > FEW && count.get() % 10 == 0 { 800 } else { 90 * running.min(3) }
+        };
+        assert!(settled(200, millis) <= 2 * FEW);
+    }
+
+    #[test]
     fn a_latency_that_has_risen_earns_less_headroom() {
         let target = |lowest| {
-            let (unloaded, lowest) = (Duration::from_millis(100), Duration::from_millis(lowest));
+            let unloaded = Duration::from_millis(100);
+            let lowest = LowestMean { lowest: Some(Duration::from_millis(lowest)), ..LowestMean::default() };
             Window { unloaded, lowest, ..Window::default() }.target(TIMEOUT_MAX).as_millis()
         };
         assert_eq!([100, 30, 5].map(target), [200, 160, 125]);
+    }
+
+    #[test]
+    fn one_lucky_request_does_not_set_the_lowest_latency() {
+        let mut lowest = LowestMean::default();
+        for millis in [20, 100, 100, 100, 100, 100, 100, 100, 20] {
+            lowest.record(Duration::from_millis(millis));
+        }
+        assert_eq!(lowest.get(), Duration::from_millis(90));
+        (0..100).for_each(|_| lowest.record(Duration::from_millis(500)));
+        assert_eq!(lowest.get(), Duration::from_millis(90));
     }
 
     #[test]
