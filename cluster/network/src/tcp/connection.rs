@@ -154,10 +154,13 @@ async fn write_frames(mut writer: impl AsyncWrite + Unpin, outgoing: &Queue, coa
     let mut batch = BytesMut::with_capacity(BATCH_BYTES);
     let mut frames = Vec::new();
     let mut lone_writes = LONE_WRITES_MAX;
+    outgoing.set_ready_for(BATCH_BYTES);
     while outgoing.take(BATCH_BYTES, &mut frames).await {
+        outgoing.set_ready_for(0);
         if let Err(error) = write_batch(&mut writer, &mut batch, &frames).await {
             return error.into();
         }
+        outgoing.set_ready_for(BATCH_BYTES);
         lone_writes = if frames.len() > 1 { 0 } else { LONE_WRITES_MAX.min(lone_writes + 1) };
         frames.clear();
         if coalesces || lone_writes < LONE_WRITES_MAX || !outgoing.is_empty() {
@@ -195,6 +198,7 @@ mod tests {
     use stormglass_world::ClientId;
 
     use super::super::inbox::inbox;
+    use super::super::queue::QueueLimits;
     use super::*;
 
     #[tokio::test]
@@ -207,6 +211,22 @@ mod tests {
         let ending =
             read_frames(node, Decoder::default(), Peer::Client(ClientId(1)), &sender, Duration::from_millis(5)).await;
         assert!(matches!(&ending, Ending::InputOutput(why) if why.contains("stalled")), "{ending:?}");
+    }
+
+    #[tokio::test]
+    async fn frames_are_a_backlog_only_while_the_socket_is_full() {
+        let limits = QueueLimits { frames_max: 10, bytes_max: 1_000, age_max: Duration::MAX };
+        let queue = Queue::new(limits, Default::default());
+        let (socket, _unread) = tokio::io::duplex(100);
+        let mut writing = Box::pin(write_frames(socket, &queue, false));
+        let mut backlogs = Vec::new();
+        for _ in 0..2 {
+            let mut context = std::task::Context::from_waker(std::task::Waker::noop());
+            assert!(writing.as_mut().poll(&mut context).is_pending());
+            queue.push(vec![0; 200].into(), Default::default());
+            backlogs.push(queue.backlog_bytes());
+        }
+        assert_eq!(backlogs, [0, 200]);
     }
 
     #[tokio::test]

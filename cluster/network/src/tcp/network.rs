@@ -369,11 +369,10 @@ impl Network for TcpNetwork {
 
     fn queued_bytes(&self, to: Peer) -> usize {
         let shared = &self.end.shared;
-        let statistics = match to {
-            Peer::Node(node) => locked(&shared.links).get(&node).map(|links| links[0].queue.statistics()),
-            Peer::Client(client) => locked(&shared.clients).get(&client).map(|route| route.queue.statistics()),
-        };
-        statistics.map_or(0, |queue| queue.bytes_queued)
+        match to {
+            Peer::Node(node) => locked(&shared.links).get(&node).map_or(0, |links| links[0].queue.backlog_bytes()),
+            Peer::Client(client) => locked(&shared.clients).get(&client).map_or(0, |route| route.queue.backlog_bytes()),
+        }
     }
 
     fn frames_dropped(&self) -> u64 {

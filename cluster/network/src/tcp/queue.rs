@@ -3,7 +3,7 @@
 
 use std::future::poll_fn;
 use std::iter::Sum;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 use std::time::Duration;
@@ -30,6 +30,8 @@ pub(super) struct Queue {
     /// Counts the dropped and the expired frames of all queues of a network.
     losses: Arc<AtomicU64>,
     waiting: Mutex<Waiting>,
+    /// How many bytes the consumer will take as soon as it runs. Zero while it waits for its socket.
+    ready_for: AtomicUsize,
 }
 
 #[derive(Debug, Default)]
@@ -76,7 +78,8 @@ pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Queue {
     pub(super) fn new(limits: QueueLimits, losses: Arc<AtomicU64>) -> Self {
         let frames = SendQueue::new(limits.frames_max, limits.bytes_max, limits.age_max);
-        Self { created: Instant::now(), losses, waiting: Mutex::new(Waiting { frames, ..Waiting::default() }) }
+        let waiting = Mutex::new(Waiting { frames, ..Waiting::default() });
+        Self { created: Instant::now(), losses, waiting, ready_for: AtomicUsize::new(0) }
     }
 
     /// Calls `change` with the time, and counts the frames that it loses.
@@ -149,6 +152,15 @@ impl Queue {
                 return true;
             }
         }
+    }
+
+    pub(super) fn set_ready_for(&self, bytes: usize) {
+        self.ready_for.store(bytes, Ordering::Relaxed);
+    }
+
+    /// The bytes that wait for the link. Every frame is queued for a moment, even on an idle link, and those do not count.
+    pub(super) fn backlog_bytes(&self) -> usize {
+        locked(&self.waiting).frames.bytes().saturating_sub(self.ready_for.load(Ordering::Relaxed))
     }
 
     /// Drops the frames that exceed the age limit.
