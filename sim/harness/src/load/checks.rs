@@ -311,12 +311,15 @@ impl Subject<'_> {
         if twin.faults.is_empty() {
             twin.duration_micros = periods.iter().map(|period| period.end).max().unwrap_or(during.end);
         }
-        let goodput = |record: &LoadRecord| {
-            Tally::of(record.attempts.iter().filter(|attempt| is_within(&attempt.during.end))).served
-        };
-        let served = goodput(self.record);
         let twin = (self.run_twin)(twin);
-        let peak = goodput(&twin).max(served).max(1);
+        let ended =
+            |record: &LoadRecord| Tally::of(record.attempts.iter().filter(|attempt| is_within(&attempt.during.end)));
+        let (own_ended, twin_ended) = (ended(self.record), ended(&twin));
+        let served = own_ended.served;
+        let peak = twin_ended.served.max(served).max(1);
+        // A collapse shows in both counts. Requests alone mislead if the twin's scans need more pages, and operations alone if a
+        // client gives up between its read and its write.
+        let percent = (served * 100 / peak).max((own_ended.completed * 100 / twin_ended.completed.max(1)).min(100));
         let waits_idly = |attempt: &&Attempt| {
             let has_timed_out =
                 attempt.ending != Ending::Served && attempt.during.end - attempt.during.start >= self.timeout_micros;
@@ -327,7 +330,7 @@ impl Subject<'_> {
         };
         let idle_timeout = self.record.attempts.iter().find(waits_idly);
         let control = Tally::of(twin.attempts.iter().filter(|attempt| is_within(&attempt.during.start)));
-        let collapses = served * 100 < peak * 80;
+        let collapses = percent < 80;
         let refuses_late = own.unknown * 100 >= own.all;
         let violation = if let Some(attempt) = idle_timeout {
             Some(("a request times out on idle machines".to_string(), attempt.during.clone()))
@@ -346,11 +349,7 @@ impl Subject<'_> {
         } else {
             None
         };
-        Ok(Finding {
-            observed: format!("{}% of peak, {} unknown", served * 100 / peak, own.unknown),
-            examined: own.all,
-            violation,
-        })
+        Ok(Finding { observed: format!("{percent}% of peak, {} unknown", own.unknown), examined: own.all, violation })
     }
 
     fn quiescence(&self, after_micros: u64, mut twin: Twin) -> Outcome {
