@@ -139,6 +139,7 @@ impl ReplicaService {
             let of_metadata = context.group.as_ref().map(|group| group.db().stalled_for()).unwrap_or_default();
             reply.disk_micros =
                 u32::try_from(context.db().stalled_for().max(of_metadata).as_micros()).unwrap_or(u32::MAX);
+            reply.sync_micros = u32::try_from(context.db().sync_floor().as_micros()).unwrap_or(u32::MAX);
         }
         let mut delivery = Delivery::new(if inquiry.is_background { Lane::Background } else { Lane::Reply });
         delivery.is_ordered = inquiry.about.is_some();

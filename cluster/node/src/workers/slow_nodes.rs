@@ -1,5 +1,5 @@
 //! Compares the latencies of the other nodes while anything is slow, and takes the metadata leadership from a slow node.
-//! It also tells admission how far away a majority is.
+//! It also tells admission how far away a majority is, and how long it takes to sync.
 //! A sample is a round trip on the data connection, plus the time for which the peer's disk has been on its current write.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,6 +38,13 @@ pub(crate) struct SlowNodeDetector {
     leader_slow_since: Option<Instant>,
 }
 
+/// Counts from one.
+fn nth_quickest<'a>(latencies: impl Iterator<Item = &'a Duration>, nth: usize) -> Option<Duration> {
+    let mut sorted: Vec<Duration> = latencies.copied().collect();
+    sorted.sort_unstable();
+    sorted.get(nth - 1).copied()
+}
+
 impl SlowNodeDetector {
     pub(crate) fn new(context: Arc<NodeContext>) -> Self {
         Self { context, survey: Survey::default(), last_replies: BTreeMap::new(), leader_slow_since: None }
@@ -66,6 +73,7 @@ impl SlowNodeDetector {
         coordinator.ask(&probes, &peers, &ReplicaRequest::Probe, began + ROUND_TIMEOUT);
         let mut bypassing = BTreeMap::new();
         let mut disks = BTreeMap::new();
+        let mut syncs = BTreeMap::new();
         let mut majority = None;
         while latencies.values().any(Option::is_none) || bypassing.len() < peers.len() {
             let (node, reply) = tokio::select! {
@@ -78,16 +86,16 @@ impl SlowNodeDetector {
                 () = clock.sleep_until(began + majority.map_or(ROUND_TIMEOUT, |took| self.survey.limit(took))) => break,
             };
             let disk = *disks.entry(node).or_insert(Duration::from_micros(reply.disk_micros.into()));
+            syncs.insert(node, Duration::from_micros(reply.sync_micros.into()));
             let took = clock.now().saturating_since(began) + disk;
             latencies.entry(node).or_default().get_or_insert(took);
-            let mut sorted: Vec<Duration> = latencies.values().flatten().copied().collect();
-            sorted.sort_unstable();
-            majority = sorted.get(needed - 1).copied().filter(|took| *took < ROUND_TIMEOUT);
+            majority = nth_quickest(latencies.values().flatten(), needed).filter(|took| *took < ROUND_TIMEOUT);
         }
-        let mut round_trips: Vec<Duration> = bypassing.values().copied().collect();
-        round_trips.sort_unstable();
-        if let Some(&round_trip) = round_trips.get(needed - 1) {
-            self.context.flow.gate.record_distance(round_trip, clock).await;
+        if let Some(round_trip) = nth_quickest(bypassing.values(), needed) {
+            // This node may be one of a majority that is slow.
+            let own = self.context.db().sync_floor();
+            let sync = nth_quickest(syncs.values().chain([&own]), needed + 1).unwrap_or_default();
+            self.context.flow.gate.record_distance(round_trip, sync, clock).await;
         }
         // A bare majority has no node to spare for a role.
         if peers.len() == needed {

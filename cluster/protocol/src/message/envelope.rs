@@ -117,6 +117,8 @@ struct Envelope {
     has_known_row: bool,
     #[prost(bool, tag = "126")]
     omits_values: bool,
+    #[prost(uint32, tag = "127")]
+    sync_micros: u32,
 }
 
 impl Message {
@@ -188,6 +190,7 @@ impl Message {
                 envelope.needed_bytes = reply.needed_bytes;
                 envelope.is_working = reply.is_working;
                 envelope.disk_micros = reply.disk_micros;
+                envelope.sync_micros = reply.sync_micros;
                 envelope.released = compat::into_body(Self::ReplicaReply(reply));
             }
             Self::ReplicaBatch(writes) => envelope.writes = batch::encode_writes(writes),
@@ -287,6 +290,7 @@ impl Message {
                 reply.skipped_digest = envelope.skipped_digest;
                 reply.is_working = envelope.is_working;
                 reply.disk_micros = envelope.disk_micros;
+                reply.sync_micros = envelope.sync_micros;
             }
             _ => {}
         }

@@ -31,7 +31,7 @@ pub enum ReplicaRequest {
     Cells(Box<CellsRequest>),
     /// Asks whether the replica can serve reads and writes. `unguarded_micros`, or a refusal.
     Probe,
-    /// `is_working` and `disk_micros`.
+    /// `is_working`, `disk_micros` and `sync_micros`.
     Inquiry(Inquiry),
     /// `rows`, `complete_until` and `compared`.
     Fill(ReplicaFill),
@@ -202,6 +202,8 @@ pub struct ReplicaReply {
     pub is_working: bool,
     /// How long the node's disk has recently taken for a write.
     pub disk_micros: u32,
+    /// How long its syncs take without a queue.
+    pub sync_micros: u32,
     /// The values that its rows leave out.
     pub elisions: Vec<Elision>,
     /// With the refusal of a proposal: the acceptor needs the whole row.

@@ -1,6 +1,6 @@
-//! How far away a majority is, by probes that pass the queues of rows. No I/O.
+//! How far away a majority and its disks are, by probes that pass the queues of rows. No I/O.
 //!
-//! Latency alone cannot tell a longer route from a longer queue. A window would have to close almost fully to find out.
+//! Latency alone cannot tell a longer route or a slower sync from a longer queue. A window would have to close almost fully to find out.
 
 use std::time::Duration;
 
@@ -22,8 +22,9 @@ pub(super) struct Distance {
 
 impl Distance {
     /// `lag` is how long a task of this node waits for a processor.
-    pub(super) fn record(&mut self, round_trip: Duration, lag: Duration, now: Instant) {
-        let measured = round_trip.saturating_sub(WAITS_OF_A_PROBE * lag);
+    pub(super) fn record(&mut self, round_trip: Duration, sync: Duration, lag: Duration, now: Instant) {
+        // A write waits for the commit before its own.
+        let measured = round_trip.saturating_sub(WAITS_OF_A_PROBE * lag) + 2 * sync;
         let round_trip = if now < self.until { measured.min(self.latest) } else { measured };
         *self = Self { latest: measured, round_trip, until: now + LIFETIME };
     }
@@ -42,11 +43,18 @@ mod tests {
     fn neither_a_stall_nor_busy_processors_are_distance() {
         let (mut distance, now) = (Distance::default(), Instant::default());
         let mut measure = |(round_trip, lag)| {
-            distance.record(Duration::from_millis(round_trip), Duration::from_millis(lag), now);
+            distance.record(Duration::from_millis(round_trip), Duration::ZERO, Duration::from_millis(lag), now);
             distance.round_trip(now).as_millis()
         };
         assert_eq!([(100, 0), (900, 0), (108, 1), (100, 20)].map(&mut measure), [100, 100, 100, 0]);
         assert_eq!([(100, 0), (100, 0)].map(measure), [0, 100]);
         assert_eq!(distance.round_trip(now + LIFETIME), Duration::ZERO);
+    }
+
+    #[test]
+    fn slow_syncs_count_as_distance() {
+        let (mut distance, now) = (Distance::default(), Instant::default());
+        distance.record(Duration::from_millis(1), Duration::from_millis(40), Duration::ZERO, now);
+        assert_eq!(distance.round_trip(now), Duration::from_millis(81));
     }
 }

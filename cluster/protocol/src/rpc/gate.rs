@@ -192,12 +192,12 @@ impl Gate {
         self.distance.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes how long a majority has just taken to answer a probe.
-    pub async fn record_distance(&self, round_trip: Duration, clock: &impl Clock) {
+    /// Notes how long a majority has just taken to answer a probe, and how long it takes to sync.
+    pub async fn record_distance(&self, round_trip: Duration, sync: Duration, clock: &impl Clock) {
         let due = clock.now() + Duration::from_millis(1);
         clock.sleep_until(due).await;
         let now = clock.now();
-        self.distance().record(round_trip, now.saturating_since(due), now);
+        self.distance().record(round_trip, sync, now.saturating_since(due), now);
     }
 
     fn pass(&self, work: Work, running: u32, began: Instant) -> Pass<'_> {

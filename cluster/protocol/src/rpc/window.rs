@@ -60,7 +60,7 @@ pub struct Sample {
     pub running: u32,
     pub timeout: Duration,
     pub took: Duration,
-    /// To a majority of the nodes, without any queue; zero if it is unknown.
+    /// To the disks of a majority, without any queue; zero if it is unknown.
     pub round_trip: Duration,
     pub ending: Ending,
 }

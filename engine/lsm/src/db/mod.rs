@@ -62,6 +62,7 @@ mod shadow;
 mod snapshot;
 mod space;
 mod statistics;
+mod sync_floor;
 mod transaction;
 mod watch;
 mod watchdog;

@@ -9,8 +9,8 @@
 //! A hung system call cannot be cancelled, so the watchdog only reports. The probe has a file of its own: it never syncs a file whose
 //! sync has failed, and can therefore test the disk of a poisoned engine. `PROBE` holds no data.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
@@ -18,11 +18,14 @@ use bytes::Bytes;
 
 use super::core::Core;
 use super::handle::Handle;
+use super::options::Durability;
+use super::sync_floor::SyncFloor;
 use super::{Db, directory};
 use crate::erased::BoxFuture;
 use crate::error::Error;
 use crate::latencies::{Latencies, LatencyHistogram};
-use crate::world::{Clock, Disk, DiskErrorKind, File, Instant, TaskHandle, Tasks, World};
+use crate::wal::Writer;
+use crate::world::{Clock, Disk, DiskError, DiskErrorKind, File, Instant, TaskHandle, Tasks, World};
 
 const PROBE: &str = "PROBE";
 
@@ -31,6 +34,7 @@ const PROBE: &str = "PROBE";
 pub(super) struct Watchdog {
     pub(super) commit: Stopwatch,
     pub(super) syncs: Latencies,
+    sync_floor: Mutex<SyncFloor>,
     probe: Stopwatch,
     probe_turn: tokio::sync::Mutex<()>,
     probe_failure: ArcSwapOption<Error>,
@@ -71,6 +75,12 @@ impl<W: World> Db<W> {
     #[doc(hidden)]
     pub fn sync_latencies(&self) -> LatencyHistogram {
         self.handle.core.watchdog.syncs.histogram()
+    }
+
+    /// How long a small write has to wait for its sync at least, judging by recent commits. Zero unless every commit syncs.
+    #[doc(hidden)]
+    pub fn sync_floor(&self) -> Duration {
+        self.handle.core.watchdog.sync_floor.lock().unwrap_or_else(PoisonError::into_inner).get()
     }
 
     /// How long compactions and flushes have paused for commits that were waiting for the disk.
@@ -124,11 +134,16 @@ impl Handle {
 }
 
 /// Records how long a sync of the WAL takes.
-pub(super) async fn timed_sync<T>(core: &Core, sync: impl Future<Output = T>) -> T {
+pub(super) async fn timed_sync(core: &Core, writer: &mut Writer) -> Result<(), DiskError> {
     let clock = core.world.clock();
     let began = clock.read_again();
-    let synced = sync.await;
-    core.watchdog.syncs.note(clock.read_again().saturating_since(began).as_micros() as u64);
+    let bytes = writer.unsynced_bytes();
+    let synced = writer.sync().await;
+    let took = clock.read_again().saturating_since(began);
+    core.watchdog.syncs.note(took.as_micros() as u64);
+    if core.options.durability == Durability::Always {
+        core.watchdog.sync_floor.lock().unwrap_or_else(PoisonError::into_inner).record(bytes, took);
+    }
     synced
 }
 

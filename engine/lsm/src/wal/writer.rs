@@ -180,6 +180,10 @@ impl Writer {
         self.synced == self.length
     }
 
+    pub(crate) fn unsynced_bytes(&self) -> u64 {
+        self.length - self.synced
+    }
+
     /// Makes the segment durable, with exactly the length of its records.
     async fn finish(&mut self) -> Result<(), DiskError> {
         self.sync().await?;

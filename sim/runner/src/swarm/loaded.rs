@@ -35,6 +35,10 @@ pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
         plan.expect = vec![distance(&mut plan, rng)];
         return plan;
     }
+    if rng.fork("slow syncs").chance(1, 25) {
+        plan.expect = vec![slow_syncs(&mut plan, rng)];
+        return plan;
+    }
     // Seeds take these in turn, so that a short campaign leaves none out.
     let troubles = [outage, grey_failure, spike, large_values, scans];
     let checks = troubles[(seed % troubles.len() as u64) as usize](&mut plan, rng);
@@ -186,8 +190,8 @@ fn grey_failure(plan: &mut Scenario, rng: &mut Rng) -> Vec<LoadCheck> {
     vec![LoadCheck::GreyFailure { micros: GRACE_MICROS }]
 }
 
-/// All links stay slow, but have no queues. That is no overload.
-fn distance(plan: &mut Scenario, rng: &mut Rng) -> Check {
+/// Many small requests, which no resource is short of. Returns the check that they are served.
+fn light_load(plan: &mut Scenario, rng: &mut Rng) -> Check {
     let target = one_of(rng, &[WorkloadKind::Registers, WorkloadKind::Registers, WorkloadKind::Keyspace]);
     set_target(plan, target);
     plan.workload.key_count = 10_000;
@@ -196,11 +200,31 @@ fn distance(plan: &mut Scenario, rng: &mut Rng) -> Check {
     plan.workload.value_bytes_least = 16;
     plan.workload.value_bytes_most = 100;
     plan.workload.duration_micros = TROUBLE_MICROS + GRACE_MICROS;
+    let is = Comparison { operator: Operator::AtLeast, bound: 900_000, unit: Unit::Share };
+    Check::Availability { of: Selection::default(), is }
+}
+
+/// All links stay slow, but have no queues. That is no overload.
+fn distance(plan: &mut Scenario, rng: &mut Rng) -> Check {
+    let check = light_load(plan, rng);
     let micros = one_of(rng, &[25_000, 50_000, 75_000]);
     let latency = Some(Latency { median_micros: micros, p99_micros: micros * 11 / 10 });
     add_fault(plan, Fault::Network { latency, loss_ppm: None, duplicate_ppm: None }, None, rng);
-    let is = Comparison { operator: Operator::AtLeast, bound: 900_000, unit: Unit::Share };
-    Check::Availability { of: Selection::default(), is }
+    check
+}
+
+/// All disks stay slow to sync, but group commits keep up. That is no overload either.
+fn slow_syncs(plan: &mut Scenario, rng: &mut Rng) -> Check {
+    let check = light_load(plan, rng);
+    plan.workload.key_count = one_of(rng, &[4, 4, 10_000]);
+    plan.disk.latency = Latency { median_micros: 500, p99_micros: 700 };
+    let factor = one_of(rng, &[40, 60, 80]);
+    for node in 1..=plan.cluster.node_count {
+        let action = Fault::SlowDisk { node: NodeChoice::Named(NodeId(node)), factor };
+        let times = Start::At { micros: TROUBLE_MICROS };
+        plan.faults.push(FaultEntry { times, lasts: None, action, is_on_leader: false });
+    }
+    check
 }
 
 /// About three times what the machines can serve.

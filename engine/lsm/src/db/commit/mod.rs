@@ -403,7 +403,7 @@ impl Committer {
         self.writer.append(&appends).await?;
         linger(&core.world, "a commit waits between its append and its sync").await;
         match core.options.durability {
-            Durability::Always => timed_sync(core, self.writer.sync()).await,
+            Durability::Always => timed_sync(core, &mut self.writer).await,
             Durability::Interval(_) | Durability::None => {
                 self.schedule_sync(core);
                 Ok(())
@@ -481,7 +481,7 @@ impl Committer {
         if let Some(cause) = &core.trouble().poisoned {
             return Err(Error::Poisoned { cause: Arc::clone(cause) });
         }
-        let synced = timed_sync(core, self.writer.sync()).await;
+        let synced = timed_sync(core, &mut self.writer).await;
         self.report(core);
         synced.map_err(|cause| Error::CommitFailed { cause: core.poison(cause) })?;
         self.promise(core);
