@@ -15,7 +15,7 @@ use super::super::activity::Timeline;
 use super::super::liveness::is_fast_enough;
 use super::{Episode, FailedRequest, Log, MODEL_CLIENTS};
 use crate::run::verdict;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, WorkloadKind};
 
 /// How long a fault or an episode may have effects: two elections, or the detection of a dead node.
 const RECOVERY_MICROS: u64 = 4_000_000;
@@ -25,6 +25,9 @@ const TRANSACTION_STEPS: u64 = 4;
 
 /// A backup's hold lasts about as long as this many: two rounds among all nodes, and a flush.
 const HOLD_STEPS: u64 = 3;
+
+/// A metadata change may have 1 MiB, with its name and its header.
+const SETTING_BYTES_MAX: u32 = (1 << 20) - 1024;
 
 /// The codes of a cluster that cannot serve a valid request now.
 const OUTAGE: &[ErrorCode] = &[Timeout, Unavailable, Overloaded, Conflict, NoCluster, KeyspaceNotFound, ClockSkew];
@@ -75,6 +78,16 @@ const REASONS: &[Reason] = &[
         name: "excused: too few nodes after a drain",
         codes: &[InvalidRequest],
         applies: |case| case.log.may_lack_nodes(case.request.arrival.replication),
+    },
+    Reason {
+        name: "excused: setting above the limit",
+        codes: &[ValueTooLarge],
+        applies: |case| {
+            let workload = &case.plan.workload;
+            case.request.arrival.kind == Kind::Metadata
+                && workload.target == WorkloadKind::Settings
+                && workload.value_bytes_most > SETTING_BYTES_MAX
+        },
     },
     Reason {
         name: "excused: command refused",
