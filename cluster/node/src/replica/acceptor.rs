@@ -143,7 +143,7 @@ impl Replica {
             let batch = found.guard(self.promise_batch(key).put(&keys.promise, write(promise)), &keys);
             if self.write_vote(batch).await? {
                 probe("paxos: an acceptor promises a ballot");
-                taken.done(self.world.clock().now());
+                taken.done(self.world.clock().now(), self.db.sync_floor());
                 return Ok(Ok(found.into_vote(keys.epoch)));
             }
         }
@@ -196,7 +196,7 @@ impl Replica {
             };
             let batch = self.with_entries(found.guard(batch, &keys), key, found.row.as_ref(), Some(&new)).await?;
             if self.write_vote(batch).await? {
-                taken.into_iter().for_each(|taken| taken.done(self.world.clock().now()));
+                taken.into_iter().for_each(|taken| taken.done(self.world.clock().now(), self.db.sync_floor()));
                 return Ok(Ok(ballot.stamp));
             }
         }

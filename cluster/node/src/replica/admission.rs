@@ -9,7 +9,7 @@
 //!
 //! Admission is decided by a hash of the write's stamp, so all replicas shed the same writes and the admitted ones reach a quorum.
 //! Otherwise each of three replicas would spend half its work on writes that fail. A disk that is slow without queueing, such as one with
-//! 100 ms syncs, is detected from writes that start on an idle disk and is allowed more time.
+//! 100 ms syncs, is detected from small syncs and from writes that start on an idle disk, and is allowed more time.
 //!
 //! A stall looks like overload until it ends. So for the first second, a write that is not admitted is deferred instead of shed: it waits
 //! in memory, where it costs the disk nothing, and asks again.
@@ -79,6 +79,8 @@ struct Share {
     began: VecDeque<Instant>,
     prepares: Prepares,
     quickest: Quickest,
+    /// The engine's measure. Under a steady load no write starts on an idle disk, and `quickest` goes stale.
+    sync_floor: Duration,
     /// When a write was last seen to be late.
     late_at: Option<Instant>,
     congestion: Congestion,
@@ -198,11 +200,12 @@ impl Load {
 
 impl Taken {
     /// Marks the write as stored.
-    pub(crate) fn done(mut self, now: Instant) {
+    pub(crate) fn done(mut self, now: Instant, sync_floor: Duration) {
         self.is_done = true;
         let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
         share.end(self.prepare);
         share.stored.count(now);
+        share.sync_floor = sync_floor;
         if self.is_alone {
             share.quickest.note(now, now.saturating_since(self.began));
         }
@@ -237,7 +240,7 @@ impl Share {
 
     /// The share of writes to admit now, out of [`ALL`].
     fn taken(&mut self, now: Instant) -> u64 {
-        let slow = self.quickest.of_late().saturating_mul(2);
+        let slow = self.quickest.of_late().max(self.sync_floor).saturating_mul(2);
         let is_late = self.began.front().is_some_and(|oldest| now.saturating_since(*oldest) > YOUNG + slow);
         if is_late {
             self.late_at = Some(now);
@@ -324,10 +327,12 @@ mod tests {
         let mut noisy = |micros: u64| micros * (100 - noise_percent + rng.below(2 * noise_percent + 1)) / 100;
         let (mut waiting, mut group, mut done_at) = (Vec::new(), Vec::new(), 0);
         let mut stored = Vec::new();
+        // The disk was quick once.
+        load.share.lock().unwrap().quickest.note(Instant::default(), Duration::ZERO);
         for now in (0..20_000_000).step_by(1_000_000 / asked_a_second as usize) {
             while !group.is_empty() && done_at <= now {
                 for (began, taken) in std::mem::take(&mut group) {
-                    Taken::done(taken, Instant::from_micros(done_at));
+                    Taken::done(taken, Instant::from_micros(done_at), Duration::from_micros(sync_micros));
                     stored.extend((done_at - began < 1_000_000).then_some(began));
                 }
                 group = std::mem::take(&mut waiting);
@@ -407,7 +412,9 @@ mod tests {
         for millis in 0..7_000 {
             let now = Instant::from_micros(millis * 1_000);
             if millis % 5 == 0 && !stalls.iter().any(|stall| stall.contains(&millis)) {
-                std::mem::replace(&mut syncing, std::mem::take(&mut waiting)).into_iter().for_each(|it| it.done(now));
+                std::mem::replace(&mut syncing, std::mem::take(&mut waiting))
+                    .into_iter()
+                    .for_each(|it| it.done(now, Duration::ZERO));
             }
             for stamp in asking.remove(&millis).unwrap_or_default() {
                 match load.take(stamp, now) {

@@ -459,7 +459,7 @@ impl Replica {
                     if origin == Origin::New && self.model.has_covering_tombstones() {
                         self.newest_write.fetch_max(new.row.stamp.time, atomic::Ordering::AcqRel);
                     }
-                    taken.into_iter().for_each(|taken| taken.done(self.world.clock().now()));
+                    taken.into_iter().for_each(|taken| taken.done(self.world.clock().now(), self.db.sync_floor()));
                     return Ok(new.row.stamp);
                 }
                 // A concurrent write changed this key and may be newer; retry.

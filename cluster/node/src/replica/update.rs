@@ -53,7 +53,7 @@ impl Replica {
             let batch = if row.row.value.is_none() { batch.as_deletion() } else { batch };
             match self.db.write(batch).await {
                 Ok(_) => {
-                    taken.done(self.world.clock().now());
+                    taken.done(self.world.clock().now(), self.db.sync_floor());
                     return Ok(row.stored);
                 }
                 // A concurrent write changed this key; retry.
