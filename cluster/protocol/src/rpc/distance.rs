@@ -17,21 +17,21 @@ pub(super) struct Distance {
     latest: Duration,
     /// The lower of the last two measurements, because a single one may have met a stall.
     round_trip: Duration,
+    sync: Duration,
     until: Instant,
 }
 
 impl Distance {
     /// `lag` is how long a task of this node waits for a processor.
     pub(super) fn record(&mut self, round_trip: Duration, sync: Duration, lag: Duration, now: Instant) {
-        // A write waits for the commit before its own.
-        let measured = round_trip.saturating_sub(WAITS_OF_A_PROBE * lag) + 2 * sync;
+        let measured = round_trip.saturating_sub(WAITS_OF_A_PROBE * lag);
         let round_trip = if now < self.until { measured.min(self.latest) } else { measured };
-        *self = Self { latest: measured, round_trip, until: now + LIFETIME };
+        *self = Self { latest: measured, round_trip, sync, until: now + LIFETIME };
     }
 
-    /// Zero if it is unknown.
-    pub(super) fn round_trip(&self, now: Instant) -> Duration {
-        if now < self.until { self.round_trip } else { Duration::ZERO }
+    /// The times of a round trip and of a sync. Zero if they are unknown.
+    pub(super) fn get(&self, now: Instant) -> (Duration, Duration) {
+        if now < self.until { (self.round_trip, self.sync) } else { Default::default() }
     }
 }
 
@@ -44,17 +44,10 @@ mod tests {
         let (mut distance, now) = (Distance::default(), Instant::default());
         let mut measure = |(round_trip, lag)| {
             distance.record(Duration::from_millis(round_trip), Duration::ZERO, Duration::from_millis(lag), now);
-            distance.round_trip(now).as_millis()
+            distance.get(now).0.as_millis()
         };
         assert_eq!([(100, 0), (900, 0), (108, 1), (100, 20)].map(&mut measure), [100, 100, 100, 0]);
         assert_eq!([(100, 0), (100, 0)].map(measure), [0, 100]);
-        assert_eq!(distance.round_trip(now + LIFETIME), Duration::ZERO);
-    }
-
-    #[test]
-    fn slow_syncs_count_as_distance() {
-        let (mut distance, now) = (Distance::default(), Instant::default());
-        distance.record(Duration::from_millis(1), Duration::from_millis(40), Duration::ZERO, now);
-        assert_eq!(distance.round_trip(now), Duration::from_millis(81));
+        assert_eq!(distance.get(now + LIFETIME).0, Duration::ZERO);
     }
 }

@@ -266,7 +266,7 @@ impl Drop for Pass<'_> {
         let took = now.saturating_since(self.began);
         // A request that is quicker than any target needs no allowance, and takes no further lock.
         let is_quick = took < timeout.min(TIMEOUT_MAX) / (4 * QUEUE_ONE_IN);
-        let round_trip = if is_quick { Duration::ZERO } else { self.gate.distance().round_trip(now) };
+        let (round_trip, sync) = if is_quick { Default::default() } else { self.gate.distance().get(now) };
         let mut classes = self.gate.classes();
         let Some(class) = classes.get_mut(&class) else { return };
         class.running -= units;
@@ -274,7 +274,7 @@ impl Drop for Pass<'_> {
         if ending.is_success() {
             class.last_change = now;
         }
-        class.window.record(Sample { units, running: self.running, timeout, took, round_trip, ending }, now);
+        class.window.record(Sample { units, running: self.running, timeout, took, round_trip, sync, ending }, now);
         class.advance(now);
     }
 }
@@ -319,6 +319,7 @@ mod tests {
                 timeout: work.timeout,
                 took: work.timeout / 4,
                 round_trip: Duration::ZERO,
+                sync: Duration::ZERO,
                 ending: Ending::Succeeded,
             };
             class.window.record(slow, start + slow.took);

@@ -26,6 +26,9 @@ const LAG_ONE_IN: u32 = 8;
 /// A linearizable write may be forwarded, read and accepted. The rest is headroom. Requests of several units get twice as many.
 const ROUND_TRIPS_OF_A_WRITE: u32 = 5;
 
+/// After a timeout under load, slow syncs explain nothing for this long.
+const DISTRUST: Duration = Duration::from_secs(5);
+
 /// Requests that get no answer at all do not close a window below this.
 pub const FEW: u32 = 8;
 
@@ -60,16 +63,11 @@ pub struct Sample {
     pub running: u32,
     pub timeout: Duration,
     pub took: Duration,
-    /// To the disks of a majority, without any queue; zero if it is unknown.
+    /// To a majority of the nodes, without any queue; zero if it is unknown.
     pub round_trip: Duration,
+    /// Of a majority's disks, likewise.
+    pub sync: Duration,
     pub ending: Ending,
-}
-
-impl Sample {
-    /// The latency that distance can explain.
-    fn travel_time(&self) -> Duration {
-        (ROUND_TRIPS_OF_A_WRITE * self.units.min(2) * self.round_trip).min(self.timeout * 3 / 4)
-    }
 }
 
 /// The sums over some samples.
@@ -132,6 +130,8 @@ pub struct Window {
     idle_until: Instant,
     /// Until then, a request has recently been slower than group commits explain.
     queued_until: Instant,
+    /// Until then, a request has recently timed out under load.
+    timed_out_until: Instant,
     round: Round,
 }
 
@@ -145,6 +145,7 @@ impl Default for Window {
             recent: Duration::ZERO,
             idle_until: Instant::default(),
             queued_until: Instant::default(),
+            timed_out_until: Instant::default(),
             round: Round::default(),
         }
     }
@@ -170,6 +171,15 @@ impl Window {
         (timeout.min(TIMEOUT_MAX) / QUEUE_ONE_IN).max(self.unloaded + headroom).max(Duration::from_millis(1))
     }
 
+    /// The latency that distance and slow syncs can explain.
+    fn travel_time(&self, sample: &Sample, now: Instant) -> Duration {
+        // With slower syncs, some writes time out unless few run.
+        let syncs_fit = sample.sync <= sample.timeout.min(TIMEOUT_MAX) / QUEUE_ONE_IN && now >= self.timed_out_until;
+        // A write waits for the commit before its own.
+        let syncs = if syncs_fit { 2 * sample.sync } else { Duration::ZERO };
+        (ROUND_TRIPS_OF_A_WRITE * sample.units.min(2) * (sample.round_trip + syncs)).min(sample.timeout * 3 / 4)
+    }
+
     /// The latency that group commits can explain. A smaller window would hardly shorten it.
     fn commit_latency(&self, timeout: Duration) -> Duration {
         (WRITES_IN_A_ROW * self.lowest.get()).min(timeout.min(TIMEOUT_MAX) / 2)
@@ -193,7 +203,10 @@ impl Window {
         }
         let mut target = self.target(timeout);
         if ending == Ending::Succeeded {
-            target = target.max(sample.travel_time());
+            target = target.max(self.travel_time(&sample, now));
+        }
+        if ending == Ending::TooSlow {
+            self.timed_out_until = now + DISTRUST;
         }
         if ending != Ending::Unanswered && took > timeout.min(TIMEOUT_MAX) * 2 / 3 {
             self.queued_until = now + TIMEOUT_MAX;
@@ -266,7 +279,15 @@ mod tests {
                 now = now + took / running;
                 window.record_start(lag, now);
                 window.record(
-                    Sample { units: 1, running, timeout: TIMEOUT_MAX, took, round_trip: Duration::ZERO, ending },
+                    Sample {
+                        units: 1,
+                        running,
+                        timeout: TIMEOUT_MAX,
+                        took,
+                        round_trip: Duration::ZERO,
+                        sync: Duration::ZERO,
+                        ending,
+                    },
                     now,
                 );
             }
@@ -315,6 +336,20 @@ mod tests {
         assert_eq!(lowest.get(), Duration::from_millis(90));
         (0..100).for_each(|_| lowest.record(Duration::from_millis(500)));
         assert_eq!(lowest.get(), Duration::from_millis(90));
+    }
+
+    #[test]
+    fn slow_syncs_explain_latency_unless_writes_time_out() {
+        let (mut window, now) = (Window::default(), Instant::default());
+        let sample = |sync, ending| {
+            let (round_trip, sync) = (Duration::from_millis(2), Duration::from_millis(sync));
+            Sample { units: 1, running: 20, timeout: TIMEOUT_MAX, took: TIMEOUT_MAX, round_trip, sync, ending }
+        };
+        let explained =
+            |window: &Window, sync, now| window.travel_time(&sample(sync, Ending::Succeeded), now).as_millis();
+        assert_eq!([40, 150].map(|sync| explained(&window, sync, now)), [410, 10]);
+        window.record(sample(40, Ending::TooSlow), now);
+        assert_eq!([now, now + DISTRUST].map(|now| explained(&window, 40, now)), [10, 410]);
     }
 
     #[test]
