@@ -9,7 +9,7 @@ campaign: storm crashes
 edits:
   - item: Committer::append
     replace: |-
-      Durability::Always => timed_sync(core, self.writer.sync()).await,
+      Durability::Always => timed_sync(core, &mut self.writer).await,
     with: |-
       Durability::Always => {
           sync_later(core, std::time::Duration::ZERO);

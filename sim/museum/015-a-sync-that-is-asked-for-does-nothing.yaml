@@ -8,9 +8,9 @@ campaign: storm crashes
 edits:
   - item: Committer::sync
     replace: |-
-      let synced = timed_sync(core, self.writer.sync()).await;
+      let synced = timed_sync(core, &mut self.writer).await;
     with: |-
       if core.options.durability == Durability::None {
           return Ok(());
       }
-      let synced = timed_sync(core, self.writer.sync()).await;
+      let synced = timed_sync(core, &mut self.writer).await;
