@@ -77,8 +77,8 @@ impl Scenario {
 /// A plan's checks, in reporting order.
 pub(super) fn of(plan: &Scenario) -> Vec<Check> {
     let mut checks = guarantees(plan);
-    checks.push(Check::RecoversWithin { micros: RECOVERY_MICROS });
     checks.extend(plan.expect.iter().filter(|check| matches!(check, Check::Availability { .. })).cloned());
+    checks.push(Check::RecoversWithin { micros: RECOVERY_MICROS });
     checks.extend(plan.load_checks().into_iter().map(Check::Load));
     checks
 }

@@ -143,6 +143,16 @@ mod tests {
     }
 
     #[test]
+    fn a_light_load_keeps_the_faults_that_it_is_about() {
+        let is_light = |plan: &Scenario| {
+            plan.expect.iter().any(|check| matches!(check, crate::scenario::Check::Availability { .. }))
+        };
+        let drawn = (0..200).map(|seed| loaded::draw(seed, &Rng::from_seed(seed)));
+        let faults: Vec<_> = drawn.filter(is_light).map(|plan| complete(plan).faults.len()).collect();
+        assert!(faults.len() > 5 && !faults.contains(&0), "{faults:?}");
+    }
+
+    #[test]
     fn every_kind_of_fault_is_drawn_sooner_or_later() {
         let of = |seed| large(seed).faults;
         let drawn: BTreeSet<String> =
