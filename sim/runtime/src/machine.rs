@@ -151,6 +151,10 @@ impl Machine {
     }
 
     pub(super) fn queued_bytes(&self, to: Peer) -> usize {
+        // Frames pass through the queues of an unlimited link too, but leave within the instant.
+        if self.resources.link_bytes_per_second == 0 {
+            return 0;
+        }
         self.connections.get(&(to, 0)).map_or(0, |connection| connection.queue.bytes())
     }
 
