@@ -4,7 +4,8 @@
 use std::time::Duration;
 
 use engine::compaction::{Fifo, LazyLeveled, Leveled, Strategy, Tiered};
-use engine::{Db, Direction, Error, Expected, Options, Snapshot, all_keys};
+use engine::world::WallTime;
+use engine::{Db, Direction, Error, Expected, Isolation, Options, Snapshot, all_keys};
 
 use crate::support::{MemoryWorld, run, settle};
 
@@ -196,6 +197,30 @@ fn what_was_deleted_since_a_snapshot_that_was_given_up_counts_as_changed() {
         assert!(matches!(db.write(unchanged("a")).await, Err(Error::PreconditionFailed { .. })));
         assert!(matches!(db.write(still()).await, Err(Error::PreconditionFailed { .. })));
         assert!(db.write(unchanged("b")).await.is_ok(), "what is still there was not deleted");
+    });
+}
+
+#[test]
+fn a_transaction_conflicts_with_a_flushed_write_that_has_expired() {
+    run(async {
+        let world = MemoryWorld::new();
+        world.clock.advance(Duration::from_secs(1));
+        let (db, _) = world.open(options(Strategy::Leveled(Leveled::default()), 1)).await.expect("an engine");
+        let mut writer = db.transaction(Isolation::Snapshot);
+        writer.put("a", "mine");
+        let mut reader = db.transaction(Isolation::Serializable);
+        assert_eq!(reader.scan(all_keys(), 1).await.expect("a scan"), []);
+
+        db.write(db.batch().put_until("a", "other", WallTime { micros: 1 })).await.expect("a write");
+        db.flush().await.expect("a flush");
+        settle().await;
+        assert!(matches!(reader.commit().await, Err(Error::Conflict { .. })));
+        assert!(matches!(writer.commit().await, Err(Error::Conflict { .. })));
+
+        db.put("b", "later").await.expect("a write");
+        db.flush().await.expect("a flush");
+        settle().await;
+        assert_eq!(entries(&db), 1, "the table is dropped once no snapshot is older");
     });
 }
 

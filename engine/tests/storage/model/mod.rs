@@ -32,4 +32,12 @@ proptest! {
     ) {
         run(play::play(options, steps));
     }
+
+    #[test]
+    fn a_commit_fails_exactly_if_it_conflicts(
+        options in steps::options(),
+        transactions in vec(steps::transaction(), 1..20),
+    ) {
+        run(play::play(options, transactions.concat()));
+    }
 }

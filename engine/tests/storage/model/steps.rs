@@ -160,8 +160,30 @@ pub(crate) fn options() -> impl Strategy<Value = Options> {
     })
 }
 
-pub(crate) fn step() -> impl Strategy<Value = Step> {
+fn begin() -> impl Strategy<Value = Step> {
     let isolation = prop_oneof![Just(Isolation::Snapshot), Just(Isolation::Serializable)];
+    (space(), isolation).prop_map(|(space, isolation)| Step::Begin { space, isolation })
+}
+
+/// A transaction with few accesses, so that the outcome depends on each write, flush and compaction before its commit.
+pub(crate) fn transaction() -> impl Strategy<Value = Vec<Step>> {
+    let access = prop_oneof![
+        (0..KEYS).prop_map(Step::TransactionGet),
+        range().prop_map(|range| Step::TransactionScan { range, limit: 1 }),
+        (0..KEYS).prop_map(|key| Step::TransactionWrite { key, value: Some(1) }),
+    ];
+    let other = prop_oneof![
+        8 => vec((space(), write()), 1..4).prop_map(|writes| Step::Write { writes, demand: None }),
+        3 => Just(Step::Flush),
+        2 => Just(Step::Compact),
+        2 => Just(Step::Settle),
+        1 => Just(Step::NextHour),
+    ];
+    (begin(), vec(access, 1..4), vec(other, 1..8))
+        .prop_map(|(begin, accesses, others)| [vec![begin], accesses, others, vec![Step::Commit]].concat())
+}
+
+pub(crate) fn step() -> impl Strategy<Value = Step> {
     let end = prop_oneof![2 => Just(End::Closed), 2 => Just(End::Killed), 1 => any::<u64>().prop_map(End::PowerLost)];
     prop_oneof![
         24 => (vec((space(), write()), 0..6), prop::option::weighted(0.3, demand()))
@@ -175,7 +197,7 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         3 => any::<u8>().prop_map(Step::Release),
         5 => (any::<u8>(), space(), range(), any::<bool>())
             .prop_map(|(index, space, range, backward)| Step::ReadSnapshot { index, space, range, backward }),
-        4 => (space(), isolation).prop_map(|(space, isolation)| Step::Begin { space, isolation }),
+        4 => begin(),
         5 => (0..KEYS).prop_map(Step::TransactionGet),
         4 => (range(), 1..6_usize).prop_map(|(range, limit)| Step::TransactionScan { range, limit }),
         5 => (0..KEYS, prop::option::weighted(0.7, any::<u16>()))

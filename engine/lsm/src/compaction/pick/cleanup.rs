@@ -53,6 +53,10 @@ fn shed<T: HasFacts + Clone>(
     (reason, table_bytes): (Reason, u64),
 ) -> Option<Job> {
     let (facts, level) = (table.facts(), position.0);
+    // A transaction conflicts with every write after its snapshot, even one that has expired.
+    if facts.max_sequence > context.oldest_snapshot {
+        return None;
+    }
     let range = (facts.smallest.clone(), facts.end.clone());
     let within = gather(shape, position, (level, LAST_RUN), range.clone());
     let below = (level + 1..shape.depth()).find(|below| {
@@ -61,7 +65,7 @@ fn shed<T: HasFacts + Clone>(
     if facts.is_expired(context.now_micros) && within.len() == 1 && below.is_none() {
         return within.drop_job(shape, context, reason);
     }
-    if level == 0 || facts.max_sequence > context.oldest_snapshot {
+    if level == 0 {
         return None;
     }
     let output = below.unwrap_or(level);
