@@ -17,6 +17,7 @@ mod filters;
 mod quarantine;
 mod reader;
 mod scrub;
+mod shared_reads;
 mod source;
 mod survey;
 mod top;

@@ -89,7 +89,7 @@ impl<F: File> Table<F> {
 
     async fn read(file: TableFile<F>, number: u64, cache: Arc<BlockCache>) -> Result<Self, Error> {
         let file_bytes = file.get().await?.len().await?;
-        let source = Source { file, number, file_bytes, cache, quarantine: Default::default() };
+        let source = Source::new(file, number, file_bytes, cache);
         let footer = read_footer(&source).await?;
         let mut cost = ReadCost::default();
         let corrupt = |handle| move |fault| (handle, fault);

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use super::ADVICE;
 use super::files::TableFile;
 use super::quarantine::Quarantine;
+use super::shared_reads::SharedReads;
 use crate::cache::{BlockCache, BlockKey};
 use crate::cost::ReadCost;
 use crate::error::Error;
@@ -26,9 +27,14 @@ pub(super) struct Source<F> {
     pub(super) file_bytes: u64,
     pub(super) cache: Arc<BlockCache>,
     pub(super) quarantine: Quarantine,
+    reads: SharedReads,
 }
 
 impl<F: File> Source<F> {
+    pub(super) fn new(file: TableFile<F>, number: u64, file_bytes: u64, cache: Arc<BlockCache>) -> Self {
+        Self { file, number, file_bytes, cache, quarantine: Quarantine::default(), reads: SharedReads::default() }
+    }
+
     /// Marks the table as suspect and returns the error for a fault at `handle`.
     pub(super) fn corrupt(&self, handle: Handle, fault: Fault) -> Error {
         self.quarantine.set_suspect(true);
@@ -84,9 +90,7 @@ impl<F: File> Source<F> {
         if available < needed {
             return Err(self.corrupt(handle, Fault::ShortBlock { available, needed }));
         }
-        let bytes = self.file.get().await?.read_at(handle.offset, handle.length_bytes as usize).await?;
-        cost.disk_reads += 1;
-        cost.bytes_read += bytes.len() as u64;
+        let bytes = self.reads.read(self.file.get().await?, handle, cost).await?;
         if (bytes.len() as u64) < needed {
             let available = bytes.len() as u64;
             return Err(self.corrupt(handle, Fault::ShortBlock { available, needed }));

@@ -86,8 +86,7 @@ pub(crate) async fn survey<F: File>(
 ) -> Result<Survey, Error> {
     let file_bytes = file.len().await?;
     let cache = Arc::new(BlockCache::new(CachePolicy::Lru, 0));
-    let source =
-        Source { file: TableFile::always_open(file, path), number, file_bytes, cache, quarantine: Default::default() };
+    let source = Source::new(TableFile::always_open(file, path), number, file_bytes, cache);
     let mut surveyor = Surveyor { source, survey: Survey::default(), visit };
     surveyor.walk().await?;
     let mut survey = surveyor.survey;

@@ -19,6 +19,7 @@ struct State {
     reads: u64,
     appends: u64,
     fails: bool,
+    is_slow: bool,
 }
 
 impl MemoryFile {
@@ -57,6 +58,11 @@ impl MemoryFile {
         self.lock().fails = true;
     }
 
+    /// From now on a read ends only after it has yielded a few times.
+    pub(super) fn slow_down(&self) {
+        self.lock().is_slow = true;
+    }
+
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().expect("the lock is not poisoned")
     }
@@ -72,6 +78,11 @@ impl MemoryFile {
 
 impl File for MemoryFile {
     async fn read_at(&self, offset: u64, length: usize) -> Result<Bytes, DiskError> {
+        if self.lock().is_slow {
+            for _ in 0..3 {
+                tokio::task::yield_now().await;
+            }
+        }
         let mut state = self.working("read")?;
         state.reads += 1;
         let begin = (offset as usize).min(state.bytes.len());

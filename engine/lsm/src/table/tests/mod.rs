@@ -4,6 +4,7 @@
 //!   memory   an in-memory file        model    random tables compared with a reference
 //!   damage   bit flips, truncation    golden   a table of format 1, byte by byte
 //!   speed    manual benchmarks        whole    properties, range tombstones, read and write costs
+//!   sharing  concurrent reads of one block
 //! ```
 
 #![allow(clippy::disallowed_methods, reason = "tests bring their own runtime")]
@@ -12,6 +13,7 @@ mod damage;
 mod golden;
 mod memory;
 mod model;
+mod sharing;
 mod speed;
 mod whole;
 
