@@ -25,6 +25,7 @@ mod slots;
 #[doc(hidden)]
 pub mod survey;
 #[doc(hidden)]
+mod throughput;
 pub mod window;
 
 pub use duplicates::{Duplicates, WINDOW as DUPLICATES_WINDOW};

@@ -6,7 +6,9 @@
 
 use std::time::Duration;
 
-use stormglass_world::Instant;
+use stormglass_world::{Instant, probe};
+
+use super::throughput::Throughput;
 
 /// In units of one small request. A window grows beyond this only while it is used.
 const SIZE_UNUSED_MAX: f64 = 256.0;
@@ -28,6 +30,9 @@ const ROUND_TRIPS_OF_A_WRITE: u32 = 5;
 
 /// After a timeout under load, slow syncs explain nothing for this long.
 const DISTRUST: Duration = Duration::from_secs(5);
+
+/// A window opens for the same travel time again only after this long without any.
+const REOPENING_PAUSE: Duration = Duration::from_secs(5);
 
 /// Requests that get no answer at all do not close a window below this.
 pub const FEW: u32 = 8;
@@ -132,6 +137,11 @@ pub struct Window {
     queued_until: Instant,
     /// Until then, a request has recently timed out under load.
     timed_out_until: Instant,
+    throughput: Throughput,
+    /// The travel time for which the window was last opened.
+    opened_for: Duration,
+    /// Until then, a request has recently been allowed its travel time.
+    travelled_until: Instant,
     round: Round,
 }
 
@@ -146,6 +156,9 @@ impl Default for Window {
             idle_until: Instant::default(),
             queued_until: Instant::default(),
             timed_out_until: Instant::default(),
+            throughput: Throughput::default(),
+            opened_for: Duration::ZERO,
+            travelled_until: Instant::default(),
             round: Round::default(),
         }
     }
@@ -181,8 +194,9 @@ impl Window {
     }
 
     /// The latency that group commits can explain. A smaller window would hardly shorten it.
+    /// They may also be slow for their bytes, so the limit leaves time for a request that takes well over twice the mean.
     fn commit_latency(&self, timeout: Duration) -> Duration {
-        (WRITES_IN_A_ROW * self.lowest.get()).min(timeout.min(TIMEOUT_MAX) / 2)
+        (WRITES_IN_A_ROW * self.lowest.get()).min(timeout.min(TIMEOUT_MAX) * 3 / 8)
     }
 
     /// If no request ends for this long, those that run are probably lost.
@@ -195,6 +209,19 @@ impl Window {
         self.idle_until = if lag * LAG_ONE_IN < self.lowest.get() { now + TIMEOUT_MAX } else { now };
     }
 
+    /// When the travel time rises, the same rate of requests needs a larger window. It has even shrunk until the rise was measured,
+    /// and would take seconds to grow, because each step waits for a slow round.
+    fn open_for(&mut self, travel_time: Duration, now: Instant) {
+        if travel_time > self.opened_for * 3 / 2 || now >= self.travelled_until {
+            probe("admission: a window opens for a longer distance");
+            let needed = self.throughput.per_second() * travel_time.as_secs_f64();
+            self.size = self.size.max(needed.min(SIZE_UNUSED_MAX));
+            self.round = Round { began: now, ..Round::default() };
+            self.opened_for = travel_time;
+        }
+        self.travelled_until = now + REOPENING_PAUSE;
+    }
+
     pub fn record(&mut self, sample: Sample, now: Instant) {
         let Sample { units, running, timeout, took, ending, .. } = sample;
         if ending == Ending::Succeeded && running <= units.max(harmless(took, timeout).ceil() as u32) {
@@ -203,7 +230,12 @@ impl Window {
         }
         let mut target = self.target(timeout);
         if ending == Ending::Succeeded {
-            target = target.max(self.travel_time(&sample, now));
+            self.throughput.record(units, now);
+            let travel_time = self.travel_time(&sample, now);
+            if travel_time > target {
+                target = travel_time;
+                self.open_for(travel_time, now);
+            }
         }
         if ending == Ending::TooSlow {
             self.timed_out_until = now + DISTRUST;
@@ -350,6 +382,23 @@ mod tests {
         assert_eq!([40, 150].map(|sync| explained(&window, sync, now)), [410, 10]);
         window.record(sample(40, Ending::TooSlow), now);
         assert_eq!([now, now + DISTRUST].map(|now| explained(&window, 40, now)), [10, 410]);
+    }
+
+    #[test]
+    fn a_longer_distance_opens_the_window_once_for_the_rate_before() {
+        let (mut window, mut now) = (Window::default(), Instant::default());
+        let mut size_after = |(running, took, round_trip)| {
+            now = now + Duration::from_millis(10);
+            let (took, round_trip) = (Duration::from_millis(took), Duration::from_millis(round_trip));
+            let (sync, ending) = (Duration::ZERO, Ending::Succeeded);
+            window.record(Sample { units: 1, running, timeout: TIMEOUT_MAX, took, round_trip, sync, ending }, now);
+            window.size(true)
+        };
+        let mut series = |sample, count| (0..count).map(|_| size_after(sample)).last().unwrap();
+        series((1, 10, 1), 150);
+        assert!(series((20, 400, 1), 20) <= FEW, "the distance is not measured yet");
+        assert!((60..=61).contains(&series((8, 400, 120), 1)), "100 requests a second, for five round trips");
+        assert!(series((60, 900, 130), 100) < 45, "a real queue closes it");
     }
 
     #[test]
