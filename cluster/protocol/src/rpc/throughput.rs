@@ -1,4 +1,6 @@
 //! How much work has recently been completed per second. No I/O.
+//!
+//! It counts in periods of a second and keeps the last two. The result is a rate that was reached, not the most that is possible.
 
 use std::time::Duration;
 
