@@ -73,7 +73,8 @@ pub(super) fn work(context: &NodeContext, request: &Request, call: &Call) -> Opt
     };
     let of_bytes = bytes(request) / UNIT_BYTES;
     let traits = [kind, (of_bytes > 1).into(), (operation.access == Some(Access::Write)).into(), 0];
-    let units = units + of_bytes + stored_bytes(context, request, operation.keyspace) / UNIT_BYTES;
+    let stored = stored_bytes(context, request, operation.keyspace);
+    let units = units + of_bytes + stored / UNIT_BYTES;
     let units = units.clamp(1, u16::MAX.into()) as u32;
     // A replica that runs out of memory refuses a write that others have stored, and leaves its outcome unknown.
     let fitting = context.flow.budgets.replica.bytes_max() / COORDINATORS_PER_REPLICA / bytes(request).max(1);
@@ -81,6 +82,7 @@ pub(super) fn work(context: &NodeContext, request: &Request, call: &Call) -> Opt
         class: xxh3_64_with_seed(operation.keyspace.as_bytes(), u32::from_le_bytes(traits).into()),
         key: operation.key.map_or(call.client.0, |key| xxh3_64(key)),
         units,
+        bytes: u32::try_from(bytes(request) + stored).unwrap_or(u32::MAX),
         running_max: u32::try_from(fitting.max(1)).unwrap_or(u32::MAX).saturating_mul(units),
         timeout: call.timeout,
     })

@@ -39,6 +39,8 @@ pub struct Work {
     /// The hash of its key.
     pub key: u64,
     pub units: u32,
+    /// What it carries, and the rows that it probably reads.
+    pub bytes: u32,
     /// It does not start while this many units run, whatever the window.
     pub running_max: u32,
     pub timeout: Duration,
@@ -261,7 +263,7 @@ impl Pass<'_> {
 
 impl Drop for Pass<'_> {
     fn drop(&mut self) {
-        let Work { class, units, timeout, .. } = self.work;
+        let Work { class, units, bytes, timeout, .. } = self.work;
         let (ending, now) = self.ended.unwrap_or((Ending::Failed, self.began));
         let took = now.saturating_since(self.began);
         // A request that is quicker than any target needs no allowance, and takes no further lock.
@@ -274,7 +276,9 @@ impl Drop for Pass<'_> {
         if ending.is_success() {
             class.last_change = now;
         }
-        class.window.record(Sample { units, running: self.running, timeout, took, round_trip, sync, ending }, now);
+        class
+            .window
+            .record(Sample { units, bytes, running: self.running, timeout, took, round_trip, sync, ending }, now);
         class.advance(now);
     }
 }
@@ -284,7 +288,7 @@ mod tests {
     use super::*;
 
     fn work(class: u64, key: u64) -> Work {
-        Work { class, key, units: 1_000, running_max: u32::MAX, timeout: Duration::from_secs(1) }
+        Work { class, key, units: 1_000, bytes: 0, running_max: u32::MAX, timeout: Duration::from_secs(1) }
     }
 
     #[test]
@@ -315,6 +319,7 @@ mod tests {
             let work = Work { units: 1, ..work(0, 0) };
             let slow = Sample {
                 units: 1,
+                bytes: 0,
                 running: 8,
                 timeout: work.timeout,
                 took: work.timeout / 4,

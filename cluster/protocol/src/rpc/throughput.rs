@@ -11,24 +11,24 @@ const PERIOD: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(super) struct Throughput {
     began: Instant,
-    units: u64,
-    /// The units per second of the last two periods, the latest first.
+    amount: u64,
+    /// The amounts per second of the last two periods, the latest first.
     rates: [f64; 2],
 }
 
 impl Throughput {
-    pub(super) fn record(&mut self, units: u32, now: Instant) {
+    pub(super) fn record(&mut self, amount: u32, now: Instant) {
         let elapsed = now.saturating_since(self.began);
         if elapsed >= PERIOD {
             let before = if elapsed < 2 * PERIOD { self.rates[0] } else { 0.0 };
-            *self = Self { began: now, units: 0, rates: [self.units as f64 / elapsed.as_secs_f64(), before] };
+            *self = Self { began: now, amount: 0, rates: [self.amount as f64 / elapsed.as_secs_f64(), before] };
         }
-        self.units += u64::from(units);
+        self.amount += u64::from(amount);
     }
 
     /// The highest of the last two periods and the current one, because the latest may already include a disturbance.
     pub(super) fn per_second(&self) -> f64 {
-        self.rates[0].max(self.rates[1]).max(self.units as f64 / PERIOD.as_secs_f64())
+        self.rates[0].max(self.rates[1]).max(self.amount as f64 / PERIOD.as_secs_f64())
     }
 }
 

@@ -31,6 +31,9 @@ const ROUND_TRIPS_OF_A_WRITE: u32 = 5;
 /// After a timeout under load, slow syncs explain nothing for this long.
 const DISTRUST: Duration = Duration::from_secs(5);
 
+/// A window opens at once only for this much, because links and disks may have lost bandwidth too. Then the requests would time out.
+const OPENING_BYTES_MAX: f64 = 32.0 * 1024.0;
+
 /// A window opens for the same travel time again only after this long without any.
 const REOPENING_PAUSE: Duration = Duration::from_secs(5);
 
@@ -64,6 +67,7 @@ impl Ending {
 #[derive(Debug, Clone, Copy)]
 pub struct Sample {
     pub units: u32,
+    pub bytes: u32,
     /// The units that were running once it had started.
     pub running: u32,
     pub timeout: Duration,
@@ -137,7 +141,8 @@ pub struct Window {
     queued_until: Instant,
     /// Until then, a request has recently timed out under load.
     timed_out_until: Instant,
-    throughput: Throughput,
+    completed_units: Throughput,
+    completed_bytes: Throughput,
     /// The travel time for which the window was last opened.
     opened_for: Duration,
     /// Until then, a request has recently been allowed its travel time.
@@ -156,7 +161,8 @@ impl Default for Window {
             idle_until: Instant::default(),
             queued_until: Instant::default(),
             timed_out_until: Instant::default(),
-            throughput: Throughput::default(),
+            completed_units: Throughput::default(),
+            completed_bytes: Throughput::default(),
             opened_for: Duration::ZERO,
             travelled_until: Instant::default(),
             round: Round::default(),
@@ -213,11 +219,14 @@ impl Window {
     /// and would take seconds to grow, because each step waits for a slow round.
     fn open_for(&mut self, travel_time: Duration, now: Instant) {
         if travel_time > self.opened_for * 3 / 2 || now >= self.travelled_until {
-            probe("admission: a window opens for a longer distance");
-            let needed = self.throughput.per_second() * travel_time.as_secs_f64();
-            self.size = self.size.max(needed.min(SIZE_UNUSED_MAX));
-            self.round = Round { began: now, ..Round::default() };
             self.opened_for = travel_time;
+            let seconds = travel_time.as_secs_f64().min(OPENING_BYTES_MAX / self.completed_bytes.per_second().max(1.0));
+            let needed = (self.completed_units.per_second() * seconds).min(SIZE_UNUSED_MAX);
+            if needed > self.size {
+                probe("admission: a window opens for a longer distance");
+                self.size = needed;
+                self.round = Round { began: now, ..Round::default() };
+            }
         }
         self.travelled_until = now + REOPENING_PAUSE;
     }
@@ -230,7 +239,8 @@ impl Window {
         }
         let mut target = self.target(timeout);
         if ending == Ending::Succeeded {
-            self.throughput.record(units, now);
+            self.completed_units.record(units, now);
+            self.completed_bytes.record(sample.bytes, now);
             let travel_time = self.travel_time(&sample, now);
             if travel_time > target {
                 target = travel_time;
@@ -313,6 +323,7 @@ mod tests {
                 window.record(
                     Sample {
                         units: 1,
+                        bytes: 100,
                         running,
                         timeout: TIMEOUT_MAX,
                         took,
@@ -375,7 +386,16 @@ mod tests {
         let (mut window, now) = (Window::default(), Instant::default());
         let sample = |sync, ending| {
             let (round_trip, sync) = (Duration::from_millis(2), Duration::from_millis(sync));
-            Sample { units: 1, running: 20, timeout: TIMEOUT_MAX, took: TIMEOUT_MAX, round_trip, sync, ending }
+            Sample {
+                units: 1,
+                bytes: 100,
+                running: 20,
+                timeout: TIMEOUT_MAX,
+                took: TIMEOUT_MAX,
+                round_trip,
+                sync,
+                ending,
+            }
         };
         let explained =
             |window: &Window, sync, now| window.travel_time(&sample(sync, Ending::Succeeded), now).as_millis();
@@ -384,21 +404,29 @@ mod tests {
         assert_eq!([now, now + DISTRUST].map(|now| explained(&window, 40, now)), [10, 410]);
     }
 
-    #[test]
-    fn a_longer_distance_opens_the_window_once_for_the_rate_before() {
+    /// The size after each series of samples, 100 a second: the units running, the latency, the round trip, and how many.
+    fn sizes_after(bytes: u32, series: [(u32, u64, u64, u32); 4]) -> [u32; 4] {
         let (mut window, mut now) = (Window::default(), Instant::default());
-        let mut size_after = |(running, took, round_trip)| {
-            now = now + Duration::from_millis(10);
+        series.map(|(running, took, round_trip, count)| {
             let (took, round_trip) = (Duration::from_millis(took), Duration::from_millis(round_trip));
-            let (sync, ending) = (Duration::ZERO, Ending::Succeeded);
-            window.record(Sample { units: 1, running, timeout: TIMEOUT_MAX, took, round_trip, sync, ending }, now);
+            let (timeout, sync, ending) = (TIMEOUT_MAX, Duration::ZERO, Ending::Succeeded);
+            for _ in 0..count {
+                now = now + Duration::from_millis(10);
+                window.record(Sample { units: 1, bytes, running, timeout, took, round_trip, sync, ending }, now);
+            }
             window.size(true)
-        };
-        let mut series = |sample, count| (0..count).map(|_| size_after(sample)).last().unwrap();
-        series((1, 10, 1), 150);
-        assert!(series((20, 400, 1), 20) <= FEW, "the distance is not measured yet");
-        assert!((60..=61).contains(&series((8, 400, 120), 1)), "100 requests a second, for five round trips");
-        assert!(series((60, 900, 130), 100) < 45, "a real queue closes it");
+        })
+    }
+
+    #[test]
+    fn a_longer_distance_opens_the_window_once_for_small_requests() {
+        let series = [(1, 10, 1, 150), (20, 400, 1, 20), (8, 400, 120, 1), (60, 900, 130, 100)];
+        let [_, unmeasured, measured, queued] = sizes_after(100, series);
+        assert!(unmeasured <= FEW, "{unmeasured}");
+        assert!((60..=61).contains(&measured), "{measured} for 100 requests a second and five round trips");
+        assert!(queued < 45, "{queued}");
+        let [_, _, measured, _] = sizes_after(4_000, series);
+        assert!(measured <= 9, "{measured} of 4 kB");
     }
 
     #[test]
