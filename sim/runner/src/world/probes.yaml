@@ -6,7 +6,7 @@
 "admission: a request is refused": 628
 "admission: a request waits": 1343
 "admission: a request waits for the confirmation of the disk": 77
-"admission: a window opens for a longer distance": 1000
+"admission: a window opens for a longer distance": 130
 "agenda: a row is proposed again for its feed": 2071
 "agenda: the entry of a removed row is deleted": "it is too rare: none of 1,659 seeds with transactions hit it"
 "backfill: another pass begins": 1939
@@ -379,7 +379,7 @@
 "table: an open is retried with fewer files": 826
 "table: one replica answers a read": 207
 "table: one replica answers a scan": 211
-"table: readers share the read of a block": 5000
+"table: readers share the read of a block": 7699
 "table: the name of a dropped one is released": 16
 "transaction: a concurrent repeat has committed first": 1026
 "transaction: a pending record is aborted": 1199
