@@ -115,6 +115,13 @@ fn a_directory_is_listed_as_one_json_object_per_scenario() {
     assert!(entry["name"].is_string() && entry["summary"].is_string(), "{entry}");
 }
 
+/// In this seed, a WAL segment loses its preallocated end between the opening and the first read of a change stream.
+#[test]
+fn a_change_stream_begins_while_its_segment_shrinks() {
+    let output = storm(&["crashes", "--only", "states", "--states", "1", "--jobs", "1", "--seed", "14000001"], 0);
+    assert!(output.stdout.ends_with(" 0 violations\n"), "{output:?}");
+}
+
 #[test]
 fn crash_states_are_counted_replayed_and_reported_as_json() {
     let output = storm(&["crashes", "--states", "300", "--jobs", "1", "--seed", "5", "--time", "1h"], 0);

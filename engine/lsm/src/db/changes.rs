@@ -174,7 +174,7 @@ impl ChangeCursor {
                 Err(error) if error.kind == DiskErrorKind::NotFound => continue,
                 Err(error) => return Err(error.into()),
             };
-            let start = match reader.step().await? {
+            let start = match reader.step_while_written().await? {
                 Step::Record(start) => start,
                 Step::End => break,
                 Step::Unreadable(fault) => {
@@ -252,7 +252,7 @@ impl ChangeCursor {
             Ok(mut opened) => {
                 if position > 0 {
                     // The start record gives the segment's format version.
-                    opened.step().await?;
+                    opened.step_while_written().await?;
                     opened.skip_to(position);
                 }
                 self.is_fresh = true;

@@ -114,6 +114,20 @@ impl Reader {
         Ok(matches!(step, Step::Record(_)))
     }
 
+    /// Like `step`, for a segment that may still be written. It loses its preallocated end when the next one begins.
+    pub(crate) async fn step_while_written(&mut self) -> Result<Step, Error> {
+        let step = self.step().await;
+        if !matches!(step, Err(Error::Disk(_))) {
+            return step;
+        }
+        let file_bytes = self.file.len().await?;
+        if !(self.position..self.file_bytes).contains(&file_bytes) {
+            return step;
+        }
+        self.file_bytes = file_bytes;
+        self.step().await
+    }
+
     /// Reads what is at the position.
     pub(crate) async fn step(&mut self) -> Result<Step, Error> {
         if self.position == 0 {
