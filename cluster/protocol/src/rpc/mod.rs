@@ -24,8 +24,8 @@ mod request_numbers;
 mod slots;
 #[doc(hidden)]
 pub mod survey;
-#[doc(hidden)]
 mod throughput;
+#[doc(hidden)]
 pub mod window;
 
 pub use duplicates::{Duplicates, WINDOW as DUPLICATES_WINDOW};

@@ -38,7 +38,8 @@ mod tests {
 
     #[test]
     fn a_rate_is_remembered_for_two_periods() {
-        let (mut throughput, mut now) = (Throughput::default(), Instant::default());
+        let mut throughput = Throughput::default();
+        let mut now = Instant::default();
         let mut after = |(units, seconds)| {
             now = now + seconds * PERIOD;
             throughput.record(units, now);

@@ -406,10 +406,14 @@ mod tests {
 
     /// The size after each series of samples, 100 a second: the units running, the latency, the round trip, and how many.
     fn sizes_after(bytes: u32, series: [(u32, u64, u64, u32); 4]) -> [u32; 4] {
-        let (mut window, mut now) = (Window::default(), Instant::default());
+        let mut window = Window::default();
+        let mut now = Instant::default();
         series.map(|(running, took, round_trip, count)| {
-            let (took, round_trip) = (Duration::from_millis(took), Duration::from_millis(round_trip));
-            let (timeout, sync, ending) = (TIMEOUT_MAX, Duration::ZERO, Ending::Succeeded);
+            let took = Duration::from_millis(took);
+            let round_trip = Duration::from_millis(round_trip);
+            let timeout = TIMEOUT_MAX;
+            let sync = Duration::ZERO;
+            let ending = Ending::Succeeded;
             for _ in 0..count {
                 now = now + Duration::from_millis(10);
                 window.record(Sample { units: 1, bytes, running, timeout, took, round_trip, sync, ending }, now);

@@ -20,7 +20,8 @@ async fn read(reads: &SharedReads, file: &MemoryFile, offset: u64, length_bytes:
 #[test]
 fn only_concurrent_reads_of_the_same_bytes_are_shared() {
     run(async {
-        let (reads, file) = (SharedReads::default(), slow_file());
+        let reads = SharedReads::default();
+        let file = slow_file();
         let read = |offset, length| read(&reads, &file, offset, length);
         let found: [_; 4] = tokio::join!(read(0, 2), read(0, 2), read(0, 3), read(2, 2)).into();
         assert_eq!(found, ["ab", "ab", "abc", "cd"].map(|text| Some(Bytes::from(text))));
@@ -36,7 +37,8 @@ fn only_concurrent_reads_of_the_same_bytes_are_shared() {
 fn a_reader_that_is_no_longer_polled_or_is_dropped_holds_up_nobody() {
     for is_dropped in [false, true] {
         run(async {
-            let (reads, file) = (SharedReads::default(), slow_file());
+            let reads = SharedReads::default();
+            let file = slow_file();
             let mut first = Box::pin(read(&reads, &file, 0, 2));
             let mut second = Box::pin(read(&reads, &file, 0, 2));
             assert_eq!((first.as_mut().now_or_never(), second.as_mut().now_or_never()), (None, None));
