@@ -55,16 +55,16 @@ pub(crate) async fn list(node: &Node<AnyClusterWorld>, cluster: u64) -> Result<V
     Ok(backups)
 }
 
-/// Removes the expired backups, except the one that is about to be uploaded.
+/// Removes the expired backups, except those that are spared for an upload.
 pub(crate) async fn prune(
     node: &Node<AnyClusterWorld>,
     backups: &[LocalBackup],
     keep: usize,
-    uploading: Option<u32>,
+    spared: &[u32],
 ) -> Result<(), Error> {
     let states: Vec<_> = backups.iter().map(|backup| (backup.manifest.number, backup.state)).collect();
     for number in expired(&states, keep) {
-        if Some(number) != uploading && node.backups().remove_if_idle(number).await? {
+        if !spared.contains(&number) && node.backups().remove_if_idle(number).await? {
             tracing::info!("backup {number} is removed from the backup folder");
         }
     }

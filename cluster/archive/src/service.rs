@@ -3,13 +3,15 @@
 //! ```text
 //!   on the leader    make a backup if one is due
 //!   on every node    list the store ─▶ choose a backup ─▶ prune the folder ─▶ prune the store ─▶ upload
+//!                                                                          meanwhile, prune the folder again
 //! ```
 
 use std::collections::BTreeSet;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join;
+use futures_util::future::{Either, join, select};
 use stormglass_node::node::Node;
 use stormglass_world::any::{AnyClusterWorld, BoxFuture};
 use stormglass_world::failed_jobs::FailedJobs;
@@ -127,8 +129,10 @@ impl Service {
         let mut cache = Cache::default();
         while self.policy.keep.is_some() || self.policy.store.is_some() {
             let view = group.view();
-            // A restored copy of a node has the id of the original cluster until it joins its own.
-            if view.status.cluster == 0 || !self.node.is_disk_confirmed() {
+            // A restored node has the id of the original cluster, and no placement, until it joins its own.
+            let is_member = view.status.cluster != 0 && group.placement().cluster() == view.status.cluster;
+            // A copy of a node's disk has both.
+            if !is_member || !self.node.is_disk_confirmed() {
                 self.sleep(PAUSE_MIN).await;
                 continue;
             }
@@ -143,22 +147,24 @@ impl Service {
             Err(error) if self.policy.store.is_some() => return self.record(Task::Upload, Err(error)),
             Err(error) => return self.record(Task::PruneFolder, Err(error)),
         };
-        let Some(store) = self.policy.store.as_deref() else { return self.prune_folder(&local, None).await };
+        let Some(store) = self.policy.store.as_deref() else { return self.prune_folder(&local, &[]).await };
         let catalog = match Catalog::read(store, Some(cluster)).await {
             Ok(catalog) => catalog,
             Err(error) => {
                 self.record(Task::Upload, Err(error));
-                return self.prune_folder(&local, None).await;
+                return self.prune_folder(&local, &[]).await;
             }
         };
         self.node.backups().reserve_numbers(catalog.parts.last().map_or(0, |part| part.number));
-        let mut outcome = self.survey(store, &catalog, cache).await;
-        let chosen = choose(&local, &catalog, name);
-        self.prune_folder(&local, chosen.map(|backup| backup.manifest.number)).await;
-        if let Some(keep) = self.policy.keep {
-            self.record(Task::PruneStore, crate::prune::prune(store, &catalog, name, keep).await);
-        }
-        if let Some(backup) = chosen {
+        let surveyed = self.survey(store, &catalog, cache).await;
+        let chosen = choose(local.iter(), &catalog, name);
+        let uploading = chosen.map(|backup| backup.manifest.number);
+        self.prune_folder(&local, uploading.as_slice()).await;
+        let transfers = async {
+            if let Some(keep) = self.policy.keep {
+                self.record(Task::PruneStore, crate::prune::prune(store, &catalog, name, keep).await);
+            }
+            let Some(backup) = chosen else { return Ok(()) };
             let upload = Upload {
                 world: self.node.world(),
                 store,
@@ -168,14 +174,54 @@ impl Service {
                 chunk_bytes: self.policy.chunk_bytes,
                 verified: &mut cache.verified,
             };
-            outcome = upload.run(backup, &catalog).await.and(outcome);
-        }
-        self.record(Task::Upload, outcome);
+            upload.run(backup, &catalog).await
+        };
+        let uploaded = self.prune_folder_during(transfers, uploading, store, cluster, name).await;
+        self.record(Task::Upload, uploaded.and(surveyed));
     }
 
-    async fn prune_folder(&self, local: &[LocalBackup], uploading: Option<u32>) {
+    /// Transfers can outlast many backups. Pruning spares the one in upload, and the one that would be chosen next.
+    async fn prune_folder_during(
+        &self,
+        transfers: impl Future<Output = Result<(), Error>>,
+        uploading: Option<u32>,
+        store: &dyn Store,
+        cluster: u64,
+        name: NodeId,
+    ) -> Result<(), Error> {
+        let mut transfers = pin!(transfers);
+        let mut next = None;
+        while self.policy.keep.is_some() {
+            let listing = pin!(async {
+                self.sleep(self.pause()).await;
+                Catalog::read(store, Some(cluster)).await
+            });
+            // Only the wait is raced with the transfers, so that no removal is abandoned halfway.
+            let catalog = match select(transfers.as_mut(), listing).await {
+                Either::Left((outcome, _)) => return outcome,
+                Either::Right((catalog, _)) => catalog,
+            };
+            let local = match folder::list(&self.node, cluster).await {
+                Ok(local) => local,
+                Err(error) => {
+                    self.record(Task::PruneFolder, Err(error));
+                    continue;
+                }
+            };
+            // The transfers report a store that fails.
+            if let Ok(catalog) = catalog {
+                let others = local.iter().filter(|backup| Some(backup.manifest.number) != uploading);
+                next = choose(others, &catalog, name).map(|backup| backup.manifest.number);
+            }
+            let spared: Vec<u32> = uploading.into_iter().chain(next).collect();
+            self.prune_folder(&local, &spared).await;
+        }
+        transfers.await
+    }
+
+    async fn prune_folder(&self, local: &[LocalBackup], spared: &[u32]) {
         if let Some(keep) = self.policy.keep {
-            self.record(Task::PruneFolder, folder::prune(&self.node, local, keep, uploading).await);
+            self.record(Task::PruneFolder, folder::prune(&self.node, local, keep, spared).await);
         }
     }
 

@@ -24,10 +24,13 @@ use crate::store::{CONCURRENCY, Store, checksum, put_checked};
 
 /// The backup that `node` uploads next: the one that the most nodes have begun, or else the newest.
 /// If each node took the newest, nodes that are slower than the schedule might never finish the same one.
-pub(crate) fn choose<'a>(local: &'a [LocalBackup], catalog: &Catalog, node: NodeId) -> Option<&'a LocalBackup> {
+pub(crate) fn choose<'a>(
+    local: impl DoubleEndedIterator<Item = &'a LocalBackup>,
+    catalog: &Catalog,
+    node: NodeId,
+) -> Option<&'a LocalBackup> {
     let stored = catalog.complete().last().map_or(0, |backup| backup.number);
-    let newer =
-        local.iter().filter(|backup| backup.state.created_micros().is_some() && backup.manifest.number > stored);
+    let newer = local.filter(|backup| backup.state.created_micros().is_some() && backup.manifest.number > stored);
     let candidates = newer.rev().enumerate().filter_map(|(position, backup)| {
         let mut parts = catalog.parts.iter().filter(|part| part.id == backup.manifest.id);
         let others: BTreeSet<NodeId> = parts.clone().map(|part| part.node).filter(|other| *other != node).collect();
@@ -73,6 +76,7 @@ impl Upload<'_> {
         let content = Bytes::from(serde_json::to_vec(&index).expect("an index has no maps"));
         let nodes = manifest.nodes.len();
         let part = Part { cluster, number, id, node: self.node, nodes, checksum: checksum(&content), is_done: false };
+        tracing::info!("uploading this node's part of backup {number}");
         put_checked(self.store, &part.index_name(), content, catalog.parts.contains(&part)).await?;
         let sent = self.send_chunks(&part, &index).await?;
         self.store.put(&part.marker_name(), Bytes::new()).await?;

@@ -40,6 +40,8 @@ pub(super) struct State {
     pub(super) chunks_repeated: u64,
     objects: BTreeMap<String, Bytes>,
     damaged: BTreeSet<String>,
+    /// The objects of a lost cluster, which nothing may change.
+    sealed: BTreeSet<String>,
     /// When each takes effect, the name, and the content unless it is a delete.
     late: Vec<(u64, String, Option<Bytes>)>,
     /// The chunks that each index names, by its name without the extension.
@@ -50,6 +52,7 @@ pub(super) struct State {
 
 impl State {
     fn apply(&mut self, name: &str, content: Option<Bytes>, is_damaged: bool) {
+        assert!(!self.sealed.contains(name), "{name} of the lost cluster was changed");
         self.damaged.remove(name);
         match content {
             Some(content) if is_damaged && !content.is_empty() => {
@@ -78,6 +81,12 @@ impl State {
             let is_intact = self.objects.contains_key(&needed) && !self.damaged.contains(&needed);
             assert!(is_intact, "a kept backup lacks {needed} after a change of {name}");
         }
+    }
+
+    /// The cluster is lost, and later backups are those of another.
+    pub(super) fn seal(&mut self) {
+        self.sealed = self.objects.keys().cloned().collect();
+        self.completed.clear();
     }
 
     fn note_done(&mut self, part: &str) {

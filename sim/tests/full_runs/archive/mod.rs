@@ -47,10 +47,14 @@ fn client(simulator: &Simulator, id: u64) -> Client {
 
 impl Cluster {
     async fn form(simulator: Simulator) -> Self {
+        Self::form_keeping(simulator, KEEP).await
+    }
+
+    async fn form_keeping(simulator: Simulator, keep: usize) -> Self {
         let bucket = Arc::new(Bucket::new(&simulator));
         let mut policy = Policy::default();
         policy.interval = Some(Duration::from_secs(3));
-        policy.keep = Some(KEEP);
+        policy.keep = Some(keep);
         policy.store = Some(bucket.clone());
         policy.chunk_bytes = 1024;
         let ids = AtomicU64::new(100);
@@ -113,11 +117,17 @@ impl Cluster {
         }
     }
 
+    fn backups_in_folder(&self, node: NodeId) -> usize {
+        let files = (1..500).map(|number| format!("/backups/{node}/backup-{number:020}.log"));
+        files.filter_map(|file| self.machines[&node].disk().content(Path::new(&file))).count()
+    }
+
     async fn restore_from_nothing(&mut self) {
         for machine in self.machines.values() {
             machine.kill();
             machine.disk().replace(None);
         }
+        self.bucket.state().seal();
         let backup = Catalog::read(&*self.bucket, None).await.unwrap().complete().pop().unwrap();
         for (node, part) in backup.parts {
             let bucket = self.bucket.clone();
@@ -129,9 +139,12 @@ impl Cluster {
             restoring.join().await.unwrap();
             self.machines[&node].power_loss(Survival::Nothing);
         }
-        self.policy = Policy::default();
-        NODES.into_iter().for_each(|node| self.start(node));
-        self.simulator.sleep_micros(20 * SECOND_MICROS).await;
+        self.policy.keep = Some(KEEP);
+        for node in NODES {
+            self.start(node);
+            self.simulator.sleep_micros(2 * SECOND_MICROS).await;
+        }
+        self.expect_backups(KEEP + 1, 120).await;
         let client = client(&self.simulator, 2);
         assert!(self.acknowledged.len() >= 10);
         for key in &self.acknowledged {
@@ -166,9 +179,8 @@ async fn run_with_faults(simulator: Simulator) -> BTreeSet<Fault> {
     assert!(stored.len() <= KEEP + 1, "{stored:?}");
     assert!(cluster.bucket.state().chunks_deleted > 0);
     assert_eq!(cluster.bucket.state().orphans(), [""; 0]);
-    for (node, machine) in &cluster.machines {
-        let files = (1..500).map(|number| format!("/backups/{node}/backup-{number:020}.log"));
-        let backups = files.filter_map(|file| machine.disk().content(Path::new(&file))).count();
+    for node in NODES {
+        let backups = cluster.backups_in_folder(node);
         assert!((KEEP..=KEEP + 1).contains(&backups), "{node} has {backups} backups");
     }
     cluster.restore_from_nothing().await;
@@ -198,6 +210,38 @@ fn backups_go_on_without_a_dead_node_and_restore_it_too() {
         cluster.restore_from_nothing().await;
     };
     assert_eq!(run_sealed(1, run).trace, run_sealed(1, run).trace);
+}
+
+#[test]
+fn restored_nodes_with_a_shorter_retention_leave_the_backups_of_the_lost_cluster_alone() {
+    run_sealed(1, async |simulator| {
+        let mut cluster = Cluster::form_keeping(simulator, 10).await;
+        cluster.write_for(10 * SECOND_MICROS).await;
+        cluster.expect_backups(KEEP + 1, 60).await;
+        cluster.restore_from_nothing().await;
+    });
+}
+
+#[test]
+fn a_slow_store_does_not_suspend_the_retention_of_the_folder() {
+    run_sealed(1, async |simulator| {
+        let mut cluster = Cluster::form(simulator).await;
+        let mut rng = cluster.simulator.rng("value");
+        let large: Vec<u8> = (0..8_000).flat_map(|_| rng.next_u64().to_le_bytes()).collect();
+        cluster.client.put("large", large).level(Level::All).await.unwrap();
+        cluster.bucket.state().extra_latency_micros = SECOND_MICROS;
+        for _ in 0..40 {
+            cluster.write_for(4 * SECOND_MICROS).await;
+            for node in NODES {
+                // Also the one in upload, the next to upload, and two that were made since the last pruning.
+                let backups = cluster.backups_in_folder(node);
+                assert!(backups <= KEEP + 4, "{node} has {backups} backups");
+            }
+        }
+        assert!(cluster.bucket.state().completed.len() >= 5);
+        assert!(cluster.bucket.state().chunks_deleted > 100);
+        assert_eq!(cluster.status.report().failures.values().sum::<u64>(), 0);
+    });
 }
 
 #[test]
