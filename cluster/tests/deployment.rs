@@ -86,6 +86,7 @@ fn the_check_names_what_cannot_start() {
         ("data: d\nbackups: n1.yaml/copies".to_string(), 0, "backups will fail"),
         ("data: d\nbackups: volume/copies".to_string(), 0, "backups will fail"),
         ("data: d\nbackups: copies".to_string(), 0, "copies/n1 is a directory"),
+        ("data: d\nbackups: d".to_string(), 0, "inside the data directory"),
         ("data: d\nbackups: link".to_string(), 0, "link is a directory"),
         ("data: d\nnodes: {n1: \"127.0.0.1:7101\", n2: \"127.0.0.1:07101\"}".to_string(), 2, "n1 and n2 both have"),
         ("data: d\nlog_level: loud".to_string(), 2, "expected one of error, warn"),

@@ -49,7 +49,7 @@ pub(super) fn obstacles(config: &ServeConfig) -> Vec<String> {
             Err(_) => found.push(format!("the node will not start until the name in {address} resolves")),
         }
     }
-    found.extend(unusable_backups(config));
+    found.extend(unusable_backups(config).or_else(|| backups_inside_data(config)));
     found.extend(forwarded_port(config));
     found
 }
@@ -77,6 +77,13 @@ pub(super) fn unusable_backups(config: &ServeConfig) -> Option<String> {
     let is_usable = written.is_dir() && rustix::fs::access(written, Access::WRITE_OK).is_ok();
     (!is_usable)
         .then(|| format!("backups will fail until {} is a directory that the node may write to", written.display()))
+}
+
+fn backups_inside_data(config: &ServeConfig) -> Option<String> {
+    let folder = std::path::absolute(config.backups.as_deref()?).ok()?.join(config.node.node.to_string());
+    let data = std::path::absolute(&config.node.data).ok()?;
+    let is_inside = folder.strip_prefix(data).is_ok_and(|below| !below.starts_with(".."));
+    is_inside.then(|| "backups are inside the data directory, which a restore or a rebuild must empty".to_string())
 }
 
 fn forwarded_port(config: &ServeConfig) -> Option<String> {
