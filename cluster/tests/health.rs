@@ -67,6 +67,10 @@ fn nodes_report_what_clients_would_find() {
     cluster.until(1, "keyspace create single --replication 1", 0, "");
     cluster.until(1, "cluster ok-to-stop n3", 1, "of keyspace `single` have too few replicas");
     cluster.until(1, "cluster ok-to-stop n3 --ignore-keyspace single", 0, "");
+    n3.signal("STOP");
+    cluster.until(1, "top --once --timeout 700ms", 0, "no response within 700ms");
+    cluster.until(1, "system summary --all --timeout 700ms", 0, "cannot query n3: no response within 700ms");
+    cluster.until(1, "cluster ok-to-stop n2 --timeout 700ms", 1, "n3 is unreachable: no response within 700ms");
     n3.kill();
     cluster.until(
         1,

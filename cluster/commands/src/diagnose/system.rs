@@ -11,7 +11,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use stormglass_node::system::SYSTEM_TABLES;
 use stormglass_node::world::real::RealClusterWorld;
-use stormglass_server::diagnostics::{Ask, Connections, roster};
+use stormglass_server::diagnostics::{Ask, Connections};
 use stormglass_server::render::with_node;
 
 use crate::arguments::Asked;
@@ -90,9 +90,10 @@ pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Fail
     let mut client = client?.in_keyspace(&wanted.keyspace);
     let mut rows = Vec::new();
     if wanted.all {
-        let nodes = roster(&mut client, &Default::default()).await;
+        let connections = Connections::<RealClusterWorld>::with_timeout(wanted.asked.timeout);
+        let nodes = connections.roster(&mut client, &Default::default()).await;
         let ask = Ask::new(table, key, &wanted.keyspace);
-        for (node, answer) in Connections::<RealClusterWorld>::default().rows_of_all(&nodes, &ask).await {
+        for (node, answer) in connections.rows_of_all(&nodes, &ask).await {
             match answer {
                 Ok(of_node) => rows.extend(of_node.into_iter().map(|row| with_node(&node.to_string(), row))),
                 Err(error) => crate::output::say(&format!("stormglass: cannot query {node}: {error}")),

@@ -42,7 +42,7 @@ pub(crate) struct Top {
 
 pub(crate) async fn top(wanted: &Top, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect_with(Grant::Monitor, &wanted.asked).await?;
-    let connections = Connections::default();
+    let connections = Connections::with_timeout(wanted.asked.timeout);
     let once = wanted.once || json || !std::io::stdout().is_terminal();
     loop {
         let seen = look(&mut client, &Default::default(), &connections).await;

@@ -42,7 +42,7 @@ pub(crate) struct Why {
     /// Consistency level: one, quorum, local_quorum, all, or a number [default: the keyspace's level].
     #[arg(long, value_name = "LEVEL")]
     consistency: Option<Level>,
-    /// Read timeout.
+    /// How long to wait for the read, and for each node's statistics.
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = parse_duration)]
     timeout: Duration,
 }
@@ -50,7 +50,7 @@ pub(crate) struct Why {
 pub(crate) async fn why(wanted: &Why, json: bool) -> Result<ExitCode, Failed> {
     let key = typed_key(&wanted.key, wanted.key_base64)?;
     let mut client = connect(&wanted.node).await?.in_keyspace(&wanted.keyspace).without_session();
-    let connections = Connections::default();
+    let connections = Connections::with_timeout(wanted.timeout);
     let asked = (key, wanted.keyspace.clone(), wanted.consistency, wanted.timeout);
     let answer = explain(&mut client, asked, &BTreeMap::new(), &connections).await.map_err(query_failed)?;
     match json {

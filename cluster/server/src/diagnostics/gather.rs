@@ -1,7 +1,7 @@
 //! Queries a system table on all members in parallel, over pooled connections.
 //!
 //! ```text
-//!   any node: member list ─▶ n1 summary │ n2 summary │ n3 no response within a second
+//!   any node: member list ─▶ n1 summary │ n2 summary │ n3 no response in time
 //! ```
 
 use std::collections::BTreeMap;
@@ -20,8 +20,8 @@ use crate::Error;
 use crate::members::Dial;
 use crate::members::Roster;
 
-/// A member that does not respond within this time counts as down.
-const PATIENCE: Duration = Duration::from_secs(1);
+/// The default timeout. It allows for the four round trips of a new connection to another continent.
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A system table query.
 #[derive(Debug, Clone, Default)]
@@ -45,38 +45,55 @@ impl Ask {
 
 /// Idle connections, by node and address. Each belongs to the process that answered when it was made.
 #[derive(Clone)]
-pub struct Connections<W: Dial>(Arc<Mutex<Idle<W>>>);
+pub struct Connections<W: Dial> {
+    idle: Arc<Mutex<Idle<W>>>,
+    timeout: Duration,
+}
 
 impl<W: Dial> Default for Connections<W> {
     fn default() -> Self {
-        Self(Arc::default())
+        Self::with_timeout(TIMEOUT)
     }
 }
 
 type Idle<W> = BTreeMap<(NodeId, String), Client<W>>;
 
 impl<W: Dial> Connections<W> {
+    /// A member counts as down if connecting to it, or one query, takes longer than `timeout`.
+    pub fn with_timeout(timeout: Duration) -> Self {
+        Self { idle: Arc::default(), timeout }
+    }
+
     fn lock(&self) -> std::sync::MutexGuard<'_, Idle<W>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn in_time<T>(&self, step: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        let late = |_| Error::Unavailable(format!("no response within {}", humantime::format_duration(self.timeout)));
+        tokio::time::timeout(self.timeout, step).await.map_err(late)?
     }
 
     /// Queries one member.
     async fn rows(&self, roster: &Roster, node: NodeId, ask: &Ask) -> Result<Vec<Value>, Error> {
         let name = (node, roster.addresses[&node].clone());
         let known = self.lock().remove(&name);
-        let asking = async {
-            let mut connection = match known {
-                Some(connection) => connection,
-                None => roster.connect(node, PATIENCE).await?,
-            };
-            connection = connection.in_keyspace(&ask.keyspace);
-            let rows = connection.system_table(&ask.table, ask.key.clone(), PATIENCE).await?;
-            Ok((rows, connection))
+        let connection = match known {
+            Some(connection) => connection,
+            None => self.in_time(roster.connect(node, self.timeout)).await?,
         };
-        let late = || Error::Unavailable(format!("no response within {}", humantime::format_duration(PATIENCE)));
-        let (rows, connection) = tokio::time::timeout(PATIENCE, asking).await.unwrap_or_else(|_| Err(late()))?;
+        let mut connection = connection.in_keyspace(&ask.keyspace);
+        let query = async { Ok(connection.system_table(&ask.table, ask.key.clone(), self.timeout).await?) };
+        let rows = self.in_time(query).await?;
         self.lock().insert(name, connection);
         Ok(rows)
+    }
+
+    /// The members and their addresses from the metadata, or `fixed` for a cluster without metadata.
+    pub async fn roster(&self, client: &mut Client<W>, fixed: &BTreeMap<NodeId, String>) -> Roster {
+        match Roster::read(client, self.timeout).await {
+            Ok(roster) if !roster.addresses.is_empty() => roster,
+            _ => Roster { cluster: 0, addresses: fixed.clone() },
+        }
     }
 
     /// Queries every node in the roster.
@@ -92,12 +109,9 @@ impl<W: Dial> Connections<W> {
     }
 }
 
-/// The members and their addresses from the metadata, or `fixed` for a cluster without metadata.
+/// [`Connections::roster`] with the default timeout.
 pub async fn roster<W: Dial>(client: &mut Client<W>, fixed: &BTreeMap<NodeId, String>) -> Roster {
-    match Roster::read(client, PATIENCE).await {
-        Ok(roster) if !roster.addresses.is_empty() => roster,
-        _ => Roster { cluster: 0, addresses: fixed.clone() },
-    }
+    Connections::default().roster(client, fixed).await
 }
 
 /// The cluster overview, as seen from the node of `client`.
@@ -106,9 +120,10 @@ pub async fn look<W: Dial>(
     fixed: &BTreeMap<NodeId, String>,
     connections: &Connections<W>,
 ) -> Value {
-    let roster = roster(client, fixed).await;
-    let partitions = client.system_table("partitions", Bytes::new(), PATIENCE).await.unwrap_or_default();
-    let topology = if roster.cluster == 0 { None } else { client.topology(PATIENCE, true).await.ok() };
+    let timeout = connections.timeout;
+    let roster = connections.roster(client, fixed).await;
+    let partitions = client.system_table("partitions", Bytes::new(), timeout).await.unwrap_or_default();
+    let topology = if roster.cluster == 0 { None } else { client.topology(timeout, true).await.ok() };
     let demands = topology.and_then(|topology| Some(Demand::of_writes(&topology.placement()?, topology.keyspaces())));
     overview(&summaries(&roster, connections).await, &partitions, &demands.unwrap_or_default())
 }

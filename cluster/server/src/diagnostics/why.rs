@@ -14,7 +14,7 @@ use stormglass_node::client::{Client, Versioned};
 use stormglass_node::coordinator::{Completed, ConsistencyReport, Level, Said};
 use stormglass_node::world::NodeId;
 
-use super::gather::{Ask, Connections, roster};
+use super::gather::{Ask, Connections};
 use crate::Error;
 use crate::members::Dial;
 use crate::render::object_of_key;
@@ -53,7 +53,7 @@ pub async fn explain<W: Dial>(
             .err()
             .map_or_else(|| Error::Unavailable("the node returned no consistency report".to_string()), Error::from));
     };
-    let mut nodes = roster(client, fixed).await;
+    let mut nodes = connections.roster(client, fixed).await;
     let all = nodes.clone();
     nodes.addresses.retain(|node, _| report.answers.contains_key(node));
     let explained = connections.rows_of_all(&nodes, &Ask::new("explain", key.clone(), &keyspace)).await;
@@ -158,7 +158,10 @@ fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>, is_
         explained["reasons"].as_array().and_then(|reasons| reasons.first()?.as_str()).unwrap_or("served from memory");
     let from_disk = explained["cost"]["disk_reads"].as_u64().unwrap_or(0) > 0;
     let remedy = if from_disk { "more memory for its block cache" } else { "" };
-    found.push(Reason { micros: engine, what: format!("the engine of {node}: {cost}"), remedy: remedy.to_string() });
+    if !explained.is_null() {
+        let what = format!("the engine of {node}: {cost}");
+        found.push(Reason { micros: engine, what, remedy: remedy.to_string() });
+    }
     let way = decisive - engine;
     let network = format!("the network to {node}, and its queue{needed}");
     let (what, remedy) = if node == report.coordinator {
@@ -231,6 +234,13 @@ mod tests {
         assert_eq!(found[0].micros, 90_000);
         assert_eq!(found[0].what, "the engine of n2: 2 blocks were read from the disk");
         assert_eq!((found[1].micros, found[2].micros), (10_000, 1_000));
+    }
+
+    #[test]
+    fn nothing_is_claimed_about_an_engine_that_gave_no_statistics() {
+        let found = reasons(&report(900, &[(1, Some(100)), (2, Some(900)), (3, None)]), &BTreeMap::new(), false);
+        assert_eq!(found.len(), 1);
+        assert!(found[0].what.starts_with("the network to n2"), "{found:?}");
     }
 
     #[test]
