@@ -63,11 +63,18 @@ pub(super) fn begin(
             }
             let met = inject(&injector, &fault.injection, end).await;
             let (damaged, now) = (damaged(&plan, &fault), injector.simulator.now_micros());
-            // A clock step counts its hits until the end.
-            let is_moment = matches!(fault.injection, ResolvedFault::ClockStep { .. });
+            let until = match fault.injection {
+                // A call that began on a slowed disk stays slow.
+                ResolvedFault::SlowDisk { node, .. } | ResolvedFault::SlowNode { node, .. } => {
+                    now.max(injector.machines.member(node).machine.disk().slowed_until_micros())
+                }
+                // A clock step counts its hits until the end.
+                ResolvedFault::ClockStep { .. } => zero + at_micros,
+                _ => now,
+            };
             injector.machines.activity.note_fault(Disturbance {
                 key: plan.faults[fault.fault].action.declaration().key,
-                during: zero + at_micros..if is_moment { zero + at_micros } else { now },
+                during: zero + at_micros..until,
                 reach: liveness::reach(&fault.injection),
                 damages: !damaged.is_empty(),
                 has_hit: met > 0,
