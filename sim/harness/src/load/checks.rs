@@ -24,6 +24,10 @@ use crate::yaml::{self, Checker, Contradiction, FieldPath, Node, Text, TimeRange
 const SECOND: u64 = 1_000_000;
 const REQUESTS_MIN: u64 = 50;
 
+/// The share of the peak goodput that a spike must leave, and the least one that may be chance.
+const GOODPUT_PERCENT: u64 = 80;
+const DOUBTFUL_PERCENT: u64 = 65;
+
 /// Quiescence takes the median of this many seconds, which leaves out periodic work.
 const QUIET_SECONDS: u64 = 5;
 
@@ -112,6 +116,25 @@ impl Tally {
             return Err(format!("the twin itself serves only {} of {} requests", self.served, self.all));
         }
         Ok(self)
+    }
+}
+
+/// What a run and its twin have served in some periods.
+struct Goodput {
+    served: u64,
+    peak: u64,
+    percent: u64,
+}
+
+impl Goodput {
+    fn of(own: &LoadRecord, twin: &LoadRecord, periods: &[Range<u64>]) -> Self {
+        let ends_within = |attempt: &&Attempt| periods.iter().any(|period| period.contains(&attempt.during.end));
+        let [own, twin] = [own, twin].map(|record| Tally::of(record.attempts.iter().filter(ends_within)));
+        let peak = twin.served.max(own.served).max(1);
+        // A collapse shows in both counts. Requests alone mislead if the twin's scans need more pages, and operations alone if a
+        // client gives up between its read and its write.
+        let percent = (own.served * 100 / peak).max((own.completed * 100 / twin.completed.max(1)).min(100));
+        Self { served: own.served, peak, percent }
     }
 }
 
@@ -296,30 +319,51 @@ impl Subject<'_> {
         })
     }
 
+    /// The periods of the spikes that count. The system gets one timeout to notice each.
+    fn spike_periods(&self, load: &LoadPlan) -> Vec<Range<u64>> {
+        load.spikes.iter().map(|spike| spike.during.start + self.timeout_micros..spike.during.end).collect()
+    }
+
+    fn run_at_a_third(&self, mut twin: Twin) -> LoadRecord {
+        for spike in &mut twin.load.spikes {
+            spike.per_second = ((spike.per_second + self.per_second) / 3).saturating_sub(self.per_second);
+        }
+        (self.run_twin)(twin)
+    }
+
+    /// The goodput if a lone, short spike lasted twice as long. In a short one, a few large requests can decide the counts.
+    fn percent_in_longer_spike(&self, mut longer: Twin) -> Option<u64> {
+        let [spike] = &mut longer.load.spikes[..] else { return None };
+        let length = spike.during.end - spike.during.start;
+        spike.during.end += length;
+        if !self.faults.is_empty() || length > 4 * self.timeout_micros || spike.during.end > self.duration_micros {
+            return None;
+        }
+        longer.duration_micros = spike.during.end;
+        let periods = self.spike_periods(&longer.load);
+        let own = (self.run_twin)(longer.clone());
+        Some(Goodput::of(&own, &self.run_at_a_third(longer), &periods).percent)
+    }
+
     fn overload(&self, mut twin: Twin) -> Outcome {
-        // The system gets one timeout to notice.
-        let periods: Vec<_> =
-            self.load.spikes.iter().map(|spike| spike.during.start + self.timeout_micros..spike.during.end).collect();
+        let periods = self.spike_periods(self.load);
         let is_within = |micros: &u64| periods.iter().any(|period| period.contains(micros));
         let own = Tally::of(self.record.attempts.iter().filter(|attempt| is_within(&attempt.during.start)));
         let during = periods.iter().find(|period| !period.is_empty() && own.all >= REQUESTS_MIN).cloned();
         let during = during.ok_or(format!("the spikes need {REQUESTS_MIN} requests after their first timeout"))?;
-        for spike in &mut twin.load.spikes {
-            spike.per_second = ((spike.per_second + self.per_second) / 3).saturating_sub(self.per_second);
-        }
         twin.faults = self.faults.to_vec();
         if twin.faults.is_empty() {
             twin.duration_micros = periods.iter().map(|period| period.end).max().unwrap_or(during.end);
         }
-        let twin = (self.run_twin)(twin);
-        let ended =
-            |record: &LoadRecord| Tally::of(record.attempts.iter().filter(|attempt| is_within(&attempt.during.end)));
-        let (own_ended, twin_ended) = (ended(self.record), ended(&twin));
-        let served = own_ended.served;
-        let peak = twin_ended.served.max(served).max(1);
-        // A collapse shows in both counts. Requests alone mislead if the twin's scans need more pages, and operations alone if a
-        // client gives up between its read and its write.
-        let percent = (served * 100 / peak).max((own_ended.completed * 100 / twin_ended.completed.max(1)).min(100));
+        let third = self.run_at_a_third(twin.clone());
+        let Goodput { served, peak, mut percent } = Goodput::of(self.record, &third, &periods);
+        let mut measured_in = "";
+        if (DOUBTFUL_PERCENT..GOODPUT_PERCENT).contains(&percent)
+            && let Some(longer) = self.percent_in_longer_spike(twin).filter(|longer| *longer >= GOODPUT_PERCENT)
+        {
+            percent = longer;
+            measured_in = " in a longer spike";
+        }
         let waits_idly = |attempt: &&Attempt| {
             let has_timed_out =
                 attempt.ending != Ending::Served && attempt.during.end - attempt.during.start >= self.timeout_micros;
@@ -329,8 +373,8 @@ impl Subject<'_> {
             self.faults.is_empty() && has_timed_out && is_metered && !self.record.is_saturated(&second_half)
         };
         let idle_timeout = self.record.attempts.iter().find(waits_idly);
-        let control = Tally::of(twin.attempts.iter().filter(|attempt| is_within(&attempt.during.start)));
-        let collapses = percent < 80;
+        let control = Tally::of(third.attempts.iter().filter(|attempt| is_within(&attempt.during.start)));
+        let collapses = percent < GOODPUT_PERCENT;
         let refuses_late = own.unknown * 100 >= own.all;
         let violation = if let Some(attempt) = idle_timeout {
             Some(("a request times out on idle machines".to_string(), attempt.during.clone()))
@@ -349,7 +393,8 @@ impl Subject<'_> {
         } else {
             None
         };
-        Ok(Finding { observed: format!("{percent}% of peak, {} unknown", own.unknown), examined: own.all, violation })
+        let observed = format!("{percent}% of peak{measured_in}, {} unknown", own.unknown);
+        Ok(Finding { observed, examined: own.all, violation })
     }
 
     fn quiescence(&self, after_micros: u64, mut twin: Twin) -> Outcome {

@@ -1,0 +1,35 @@
+name: "a short spike with a few large scans"
+about: >-
+  A scan of cells costs as much as forty other requests. In a short spike, a few of them decide the count of
+  served requests, although goodput does not collapse.
+seed: 14100057
+generated: true
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
+network: { latency: { median: 500us, p99: 5ms }, loss: 0%, duplicate: 0.1% }
+disk: { latency: { median: 80us, p99: 400us }, survival: nothing }
+workload:
+  clients: 12
+  duration: 11s
+  timeout: 2s
+  consistency: { read: quorum, write: quorum, delete: quorum }
+  target: cells
+  remembers: true
+  compressible: false
+  rate: 50/s
+  keys: { count: 128, distribution: { zipf: 0.5 } }
+  mix: { read: 40, write: 60, delete: 5 }
+  value_bytes: 3200..4800
+  coordinators: any
+machines: [{ link: 800000B/s, ordered: true }]
+load: { spikes: [{ during: 1s..4s, rate: 300/s }] }
+expect:
+  lost_writes: 0
+  ever_lost_writes: 0
+  stale_reads: 0
+  monotonic_reads: 0
+  converged: true
+  recovery: 5s
+  overload: true
+  recovers_within: 4s
+at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }
