@@ -23,16 +23,23 @@ fn read(node: &Endpoint, arn: &Value) -> Vec<u32> {
             "SequenceNumber": range["StartingSequenceNumber"],
         });
         let mut iterator = node.must("GetShardIterator", start)["ShardIterator"].take();
+        let is_open = range["EndingSequenceNumber"].is_null();
+        // Only an empty page is a reason to wait.
         wait_until("the shard ends", || {
-            let mut page = node.must("GetRecords", json!({ "ShardIterator": iterator, "Limit": 2 }));
-            iterator = page["NextShardIterator"].take();
-            let records = page["Records"].as_array().unwrap();
-            keys.extend(
-                records
-                    .iter()
-                    .map(|record| record["dynamodb"]["Keys"]["r"]["N"].as_str().unwrap().parse::<u32>().unwrap()),
-            );
-            if range["EndingSequenceNumber"].is_null() { records.is_empty() } else { iterator.is_null() }
+            loop {
+                let mut page = node.must("GetRecords", json!({ "ShardIterator": iterator, "Limit": 2 }));
+                iterator = page["NextShardIterator"].take();
+                let records = page["Records"].as_array().unwrap();
+                for record in records {
+                    keys.push(record["dynamodb"]["Keys"]["r"]["N"].as_str().unwrap().parse::<u32>().unwrap());
+                }
+                if iterator.is_null() {
+                    return true;
+                }
+                if records.is_empty() {
+                    return is_open;
+                }
+            }
         });
     }
     keys.sort_unstable();
