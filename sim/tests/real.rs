@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use crate::program::{exits, storm_command, write};
 
-/// One node is isolated, then another is killed. No expectation depends on the speed of the machine.
+/// One node is isolated, then another is killed twice, the second time too briefly to meet a request. No expectation depends on the speed of the machine.
 const SCENARIO: &str = "name: three real nodes lose nothing
 about: Once with a node cut off, and once with one killed.
 cluster: { nodes: 3, replication: 3, partitions: 16 }
@@ -21,6 +21,7 @@ workload: { clients: 6, duration: 3s, rate: 100/s, keys: { count: 8 }, mix: { re
 faults:
   - { at: 500ms, for: 1s, isolate: { node: n1 } }
   - { at: 2s, crash: { node: n2, power: kept, down: 300ms } }
+  - { at: 2600ms, crash: { node: n2, power: kept, down: 1us } }
 expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
 ";
 
@@ -43,7 +44,7 @@ fn a_scenario_holds_with_real_nodes_and_leaves_nothing_behind() {
     let facts = exits(&mut storm(&scenario, temporary.path()), 0).json();
     assert_eq!(facts["verdict"], "holds", "{facts:#}");
     let faults = facts["faults"].as_array().unwrap();
-    assert!(faults.len() == 2 && faults.iter().all(|fault| fault["met"].as_u64() > Some(0)), "{faults:?}");
+    assert!(faults.len() == 3 && faults.iter().all(|fault| fault["met"].as_u64() > Some(0)), "{faults:?}");
     let rows = facts["expectations"].as_array().unwrap();
     let files = rows.iter().find(|row| row["name"] == "files are sound").unwrap();
     assert_eq!((&files["observed"], &files["held"]), (&"not examined with --real".into(), &"vacuous".into()));

@@ -23,7 +23,7 @@ use crate::check::convergence::KeyAtRest;
 use crate::check::linearizable::Swap;
 use crate::check::removals::Rewrites;
 use crate::history::History;
-use crate::scenario::{Metric, Occurrence, Scenario};
+use crate::scenario::{Metric, Occurrence, ResolvedFault, Scenario};
 use crate::world::{MessageLog, Sealed};
 
 /// The observed value shown for a skipped expectation.
@@ -111,10 +111,16 @@ pub fn judged(
     (run, detail)
 }
 
-/// A real fault's hit count is the number of operations sent while it was active.
+/// A real fault hits the operations that are sent while it is active, and the processes that it kills.
 fn injected(plan: &Scenario, history: &History, fault: &Occurrence, from: u64, until: u64) -> Injected {
     let (name, targets) = fault.injection.label();
     let sent = history.operations.iter().filter(|operation| (from..until).contains(&operation.invoked_micros));
+    let killed = match fault.injection {
+        ResolvedFault::Crash { .. } | ResolvedFault::RollingRestart { .. } | ResolvedFault::ReplaceDisk { .. } => {
+            fault.injection.nodes().len()
+        }
+        _ => 0,
+    };
     Injected {
         episode: None,
         fault: fault.fault,
@@ -122,7 +128,7 @@ fn injected(plan: &Scenario, history: &History, fault: &Occurrence, from: u64, u
         targets,
         at_micros: from,
         until_micros: (!fault.injection.is_instant()).then_some(until),
-        met: sent.count() as u64,
+        met: (sent.count() + killed) as u64,
         damaged: inject::damaged(plan, fault),
     }
 }
