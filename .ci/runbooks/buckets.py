@@ -164,6 +164,9 @@ def bucket_outlives_all_machines(cluster: Cluster) -> None:
         assert "taken at 20" in restored.text, restored.text
     assert sorted(os.listdir(cluster.folder / "data")) == [node.name for node in nodes]
     kept = store.complete()
+    # The new cluster's retention must not apply to the original's backups.
+    for node in nodes:
+        node.settings["backup_keep"] = KEEP - 1
     cluster.start(*nodes)
     cluster.wait_until_well()
     check_bank(cluster, "bank", applied)
