@@ -23,7 +23,7 @@ pub(crate) struct KnockOuts {
     /// Only the knock-outs whose names contain one of these texts.
     #[arg(value_name = "TEXT")]
     filters: Vec<String>,
-    /// The CPU time for each, including a tenth for the campaign's replays.
+    /// The CPU time for each, including a tenth for the campaign's replays. A seed that has begun is finished, and counts.
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, default_value = "30s")]
     time: Duration,
     /// Where the campaign begins.
@@ -83,15 +83,15 @@ fn search(knock_out: KnockOut, arguments: &KnockOuts, holding: &mut BTreeSet<u64
         let scenario = Scenario::generate(seed);
         let run = scenario.study(seed, Study { knock_out: Some(knock_out), ..Study::default() }).run;
         trial.cpu_seconds += run.cpu_micros as f64 / 1e6 / 0.9;
-        if trial.cpu_seconds > arguments.time.as_secs_f64() {
-            break;
-        }
         if let Some(check) = run.facts.expectations.into_iter().find(|check| check.held == Held::No) {
             if holding.insert(seed) && scenario.run(seed).facts.verdict == Verdict::Fails {
                 let message = format!("a seed fails without any knock-out; see `storm run swarm --seed {seed}`");
                 return Err(Failed { code: 1, message });
             }
             trial.found = Some(Detection { seed, check: check.name, note: check.note });
+            break;
+        }
+        if trial.cpu_seconds > arguments.time.as_secs_f64() {
             break;
         }
     }
