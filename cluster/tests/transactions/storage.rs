@@ -39,7 +39,10 @@ async fn storage_returns_to_its_level() {
             clients.spawn(async move {
                 for turn in (number..count).step_by(CLIENTS as usize) {
                     let items = transfer(turn % ACCOUNTS, (turn + rng.within(1..ACCOUNTS)) % ACCOUNTS, 1);
-                    while client.transact(&Transaction::new(items.clone()), TIMEOUT).await.is_err() {}
+                    let (transaction, began) = (Transaction::new(items), Instant::now());
+                    while let Err(error) = client.transact(&transaction, TIMEOUT).await {
+                        assert!(!error.code.is_caller_error() && began.elapsed() < PATIENCE, "{error}");
+                    }
                 }
             });
         }
