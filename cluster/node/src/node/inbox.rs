@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use stormglass_group::Group;
-use stormglass_world::{Clock, Delivery, Lane, Tasks, World};
+use stormglass_world::{Delivery, Lane, Tasks, World};
 
 use crate::access::Credential;
 use crate::api::Encoding;
@@ -80,8 +80,8 @@ impl Inbox {
             return self.count_malformed();
         }
         // A node of another cluster may have the same name.
-        if context.down.has(node) && [0, context.cluster_and_epoch().0].contains(&header.cluster) {
-            context.down.is_there(node, context.world.clock().now());
+        if [0, context.cluster_and_epoch().0].contains(&header.cluster) {
+            context.down.is_there(node);
         }
         header.mark.into_iter().for_each(|mark| context.witness.marks().note(node, mark));
         let is_ours = || context.observe_epoch(node, header.cluster, header.epoch);

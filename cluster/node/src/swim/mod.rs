@@ -40,8 +40,8 @@ const HEARD: Duration = Duration::from_secs(2);
 #[derive(Debug, Default)]
 pub(crate) struct DownNodes {
     nodes: ArcSwap<BTreeSet<NodeId>>,
-    /// When each node that was marked down last sent a message.
-    heard: Mutex<BTreeMap<NodeId, Instant>>,
+    /// When each node last sent a message. The next [`Self::set`] fills in the time, so that a message costs no clock read.
+    heard: Mutex<BTreeMap<NodeId, Option<Instant>>>,
 }
 
 impl DownNodes {
@@ -57,7 +57,7 @@ impl DownNodes {
 
     pub(crate) fn set(&self, mut gone: BTreeSet<NodeId>, now: Instant) {
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        heard.retain(|_, at| *at + HEARD > now);
+        heard.retain(|_, at| *at.get_or_insert(now) + HEARD > now);
         gone.retain(|node| !heard.contains_key(node));
         if **self.load() != gone {
             probe("swim: the set of down nodes changes");
@@ -65,10 +65,13 @@ impl DownNodes {
         }
     }
 
-    /// Marks `node` up after a message from it.
-    pub(crate) fn is_there(&self, node: NodeId, now: Instant) {
-        self.heard.lock().unwrap_or_else(PoisonError::into_inner).insert(node, now);
-        self.set(BTreeSet::clone(&self.load()), now);
+    /// Marks `node` up after a message from it, and keeps it so: a node that was isolated gossips that all others are down.
+    pub(crate) fn is_there(&self, node: NodeId) {
+        let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.insert(node, None);
+        if self.has(node) {
+            self.nodes.store(Arc::new(self.load().iter().copied().filter(|other| *other != node).collect()));
+        }
     }
 }
 
@@ -285,12 +288,14 @@ mod tests {
     }
 
     #[test]
-    fn any_message_marks_its_sender_up() {
+    fn any_message_marks_its_sender_up_and_outweighs_later_gossip() {
         let (gone, at) = (DownNodes::default(), Instant::from_micros);
         gone.set(BTreeSet::from([NodeId(2), NodeId(3)]), at(0));
-        gone.is_there(NodeId(2), at(0));
-        gone.set(BTreeSet::from([NodeId(2), NodeId(3)]), at(1_000_000));
-        assert!(!gone.has(NodeId(2)) && gone.has(NodeId(3)));
+        gone.is_there(NodeId(2));
+        assert!(!gone.has(NodeId(2)));
+        gone.is_there(NodeId(4));
+        gone.set(BTreeSet::from([NodeId(2), NodeId(3), NodeId(4)]), at(1_000_000));
+        assert_eq!(**gone.load(), BTreeSet::from([NodeId(3)]));
         gone.set(BTreeSet::from([NodeId(2), NodeId(3)]), at(9_000_000));
         assert!(gone.has(NodeId(2)));
     }

@@ -84,11 +84,11 @@ impl Worker for FailureDetector {
             *announces_at = now + ANNOUNCE_INTERVAL;
             send.extend(swim.greet(context.coordinator().placement().members(), now));
         }
-        let down = swim.gone();
+        context.down.set(swim.gone(), now);
+        let down = BTreeSet::clone(&context.down.load());
         down.difference(logged_down).for_each(|node| tracing::warn!("{node} is down"));
         logged_down.difference(&down).for_each(|node| tracing::info!("{node} is no longer marked as down"));
-        logged_down.clone_from(&down);
-        context.down.set(down, now);
+        *logged_down = down;
         let header = Header::new(0, context.cluster_and_epoch());
         for (node, said) in send {
             let frame = Message::Gossip(said).encode(header);
