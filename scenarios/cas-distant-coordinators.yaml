@@ -8,7 +8,7 @@ network: { latency: 80ms }
 workload:
   target: registers
   clients: 6
-  duration: 60s
+  duration: 80s
   rate: 8/s
   keys: { count: 1 }
   mix: { read: 30, write: 70, delete: 0 }
@@ -16,4 +16,4 @@ expect:
   lost_writes: 0
   ever_lost_writes: 0
   linearizable: true
-  availability: [{ kind: read, during: 5s..60s, is: ">= 85%" }]
+  availability: [{ kind: read, during: 5s..80s, is: ">= 85%" }]

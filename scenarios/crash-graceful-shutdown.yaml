@@ -11,7 +11,7 @@ workload:
   duration: 20s
   rate: 150/s
   keys: { count: 24 }
-  mix: { read: 50, write: 45, delete: 5 }
+  mix: { read: 48, write: 45, delete: 7 }
 faults:
   - { at: 2s, rolling_restart: { power: kept, down: 300ms, between: 1s } }
   - { at: 8s, rolling_restart: { power: kept, down: 300ms, between: 1s } }

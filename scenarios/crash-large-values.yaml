@@ -12,7 +12,7 @@ workload:
   duration: 20s
   rate: 80/s
   keys: { count: 16, distribution: uniform }
-  mix: { read: 45, write: 45, delete: 10 }
+  mix: { read: 42, write: 45, delete: 13 }
   value_bytes: 1000..100000
   consistency: { read: quorum, write: quorum }
 faults:

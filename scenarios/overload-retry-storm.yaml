@@ -10,7 +10,7 @@ machines: { link: 150kB/s }
 operator: { backups: false }
 workload:
   clients: 12
-  duration: 12s
+  duration: 16s
   rate: 50/s
   target: registers
   keys: { count: 128, distribution: uniform }

@@ -5,7 +5,7 @@ about: >
 seed: 6
 cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }
-workload: { clients: 8, duration: 14s, rate: 100/s, keys: { count: 1500, distribution: uniform }, mix: { read: 10, write: 90 }, consistency: { read: one, write: one } }
+workload: { clients: 8, duration: 14s, rate: 100/s, keys: { count: 1500, distribution: uniform }, mix: { read: 14, write: 86 }, consistency: { read: one, write: one } }
 faults:
   - { at: 2s, for: 1s, isolate: { node: n4 } }
   - { at: 2900ms, crash: { node: n4, power: kept, down: 4s } }

@@ -5,7 +5,7 @@ about: >-
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
 clocks: [{ node: n3, skew: 3600s }]
-workload: { clients: 6, duration: 8s, target: carts, rate: 40/s, keys: { count: 8, distribution: uniform }, mix: { read: 40, write: 60 } }
+workload: { clients: 6, duration: 8s, target: carts, rate: 50/s, keys: { count: 8, distribution: uniform }, mix: { read: 40, write: 60 } }
 faults:
   - { at: 4s, clock_step: { node: n3, by: -3600s } }
 expect:
