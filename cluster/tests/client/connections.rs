@@ -28,6 +28,22 @@ async fn wait_for_coordinators(client: &Client, count: usize) {
     }
 }
 
+/// Until it has the placement of its keyspace, a client uses the nodes in turn, and does not repeat writes.
+async fn wait_for_placement(client: &Client) {
+    let started = Instant::now();
+    loop {
+        let mut nodes = BTreeSet::new();
+        for _ in 0..10 {
+            nodes.insert(client.get("k0").detailed().await.report.unwrap().coordinator);
+        }
+        if nodes.len() == 1 {
+            return;
+        }
+        assert!(started.elapsed() < PATIENCE, "the client sends one key to {nodes:?}");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
 #[tokio::test]
 async fn malformed_and_unreachable_addresses_are_named() {
     for address in ["", "localhost", "http://localhost:1", "localhost:65536", ":1"] {
@@ -86,6 +102,7 @@ async fn clones_count_exactly_while_their_only_seed_is_killed() {
     let counters = nodes.keyspace("--conflict linearizable").await;
     let pinned = Client::builder().pinned().connect(nodes.files.address(1)).await.unwrap();
     wait_for_coordinators(&counters, 3).await;
+    wait_for_placement(&counters).await;
     assert_eq!(coordinators(&pinned).await, BTreeSet::from([NodeId(1)]));
     let mut tasks = tokio::task::JoinSet::new();
     for _ in 0..8 {
