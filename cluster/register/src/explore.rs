@@ -316,8 +316,13 @@ const THREE_EPOCHS: &[Role] =
 const PER_KEY_IN_TWO_EPOCHS: &[Role] = &[per_key(1, &[20]), Role { epoch: 2, ..per_key(2, &[10, 30]) }];
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the variable sizes the test")]
 fn no_chosen_write_is_lost_in_any_order_of_events() {
-    for roles in [TAKEOVER, BESIDE_PER_KEY, NEW_EPOCH, THREE_WAYS, THREE_LEADERS, THREE_EPOCHS] {
+    let mut scopes = vec![TAKEOVER, BESIDE_PER_KEY, NEW_EPOCH];
+    if std::env::var_os("THOROUGH").is_some() {
+        scopes.extend([THREE_WAYS, THREE_LEADERS, THREE_EPOCHS]);
+    }
+    for roles in scopes {
         let (states, successions) = Model { roles, second: Second::ClusterWide, left_out: None }
             .explore()
             .unwrap_or_else(|state| panic!("{state:#?}"));
