@@ -85,6 +85,8 @@ struct Tally {
     served: u64,
     /// The served requests that end their operations. How many requests an operation needs may depend on the data.
     completed: u64,
+    /// The operations that are not retries.
+    arrivals: u64,
     unknown: u64,
     p90_micros: u64,
 }
@@ -97,6 +99,7 @@ impl Tally {
             tally.all += 1;
             tally.served += u64::from(attempt.ending == Ending::Served);
             tally.completed += u64::from(attempt.ending == Ending::Served && !attempt.is_continued);
+            tally.arrivals += u64::from(!attempt.is_continued && !attempt.is_retry);
             tally.unknown += u64::from(attempt.ending == Ending::Unknown);
             latencies.push(attempt.during.end - attempt.during.start);
         }
@@ -252,14 +255,13 @@ impl Subject<'_> {
         twin.check_room(&during)?;
         let own = Tally::of(self.record.attempts.iter().filter(counts));
         let percent_min = if self.pays_for_bulk_work(&during, &twin) { 50 } else { 95 };
-        let what = format!(
-            "goodput stays low: {} operations succeed, against {} in the twin,",
-            own.completed, control.completed
-        );
+        // The twin may be retrying earlier failures of its own, which this run was never offered.
+        let due = control.completed.min(control.arrivals);
+        let what = format!("goodput stays low: {} operations succeed, against {due} in the twin,", own.completed);
         Ok(Finding {
-            observed: format!("{}% of the twin", own.completed * 100 / control.completed.max(1)),
+            observed: format!("{}% of the twin", own.completed * 100 / due.max(1)),
             examined: own.all,
-            violation: (own.completed * 100 < control.completed * percent_min).then_some((what, during)),
+            violation: (own.completed * 100 < due * percent_min).then_some((what, during)),
         })
     }
 
@@ -452,5 +454,56 @@ impl Subject<'_> {
             examined: samples.len() as u64,
             violation: (bytes > memory(node)).then_some((what, during)),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use stormglass_world::NodeId;
+
+    use super::*;
+    use crate::load::plan::Spike;
+
+    /// Operations that begin in the second second: served ones, refused ones, and served retries.
+    fn record(served: usize, refused: usize, retries: usize) -> LoadRecord {
+        let attempt = |ending, is_retry| Attempt {
+            during: SECOND..SECOND + 1,
+            node: NodeId(1),
+            ending,
+            is_continued: false,
+            operation_began_micros: SECOND,
+            is_retry,
+        };
+        let mut record = LoadRecord::default();
+        record.attempts.extend(vec![attempt(Ending::Served, false); served]);
+        record.attempts.extend(vec![attempt(Ending::Refused, false); refused]);
+        record.attempts.extend(vec![attempt(Ending::Served, true); retries]);
+        record
+    }
+
+    fn has_recovered(own: &LoadRecord, twin: &LoadRecord) -> bool {
+        let load = LoadPlan { spikes: vec![Spike { during: 0..SECOND, per_second: 1_000 }], ..LoadPlan::default() };
+        let subject = Subject {
+            load: &load,
+            faults: &[],
+            duration_micros: 2 * SECOND,
+            per_second: 100,
+            timeout_micros: SECOND,
+            bulk_work: Vec::new(),
+            record: own,
+            run_twin: &|_| twin.clone(),
+        };
+        let check = LoadCheck::Recovery { micros: 0 };
+        let plan = Twin { load: load.clone(), faults: Vec::new(), duration_micros: 2 * SECOND, check };
+        subject.recovery(0, plan).expect("the twin serves its load").violation.is_none()
+    }
+
+    #[test]
+    fn recovery_demands_the_steady_arrivals_whatever_the_twin_retries() {
+        for retries in [0, 10] {
+            let twin = record(100, 0, retries);
+            assert!(has_recovered(&record(95, 5, 0), &twin));
+            assert!(!has_recovered(&record(94, 6, 0), &twin));
+        }
     }
 }

@@ -37,6 +37,8 @@ pub struct Attempt {
     pub is_continued: bool,
     /// When the first request of that operation began.
     pub operation_began_micros: u64,
+    /// Whether the operation repeats one that failed.
+    pub is_retry: bool,
 }
 
 /// An injected fault.

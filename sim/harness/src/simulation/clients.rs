@@ -118,6 +118,11 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         for retries in 0.. {
             // The same kind of request each time, with a new value.
             let request = self.draw_request(session.client, key, &mut session.rng.fork("request"));
+            if retries > 0 {
+                let mut record = locked(&self.record);
+                let index = record.calls.len();
+                record.retries.insert(index);
+            }
             let has_failed = self.call(session, key, request).await.is_err();
             let Some(micros) = self.scenario.load.backoff_micros(retries, &mut session.rng).filter(|_| has_failed)
             else {

@@ -18,7 +18,7 @@ use stormglass_world::{Peer, TaskHandle as _};
 
 use super::clients::Clients;
 use super::nodes::Nodes;
-use super::record::{Call, Record};
+use super::record::Record;
 use super::{exit, locked, recovery, uncovered};
 use crate::declared::Declared;
 use crate::fault::{Power, ResolvedFault};
@@ -261,7 +261,7 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
     // Not earlier, because a probe may start a fault until now.
     faults.finish().await;
     if let Some(metering) = metering {
-        let attempts = locked(record).calls.iter().filter_map(Call::attempt).collect();
+        let attempts = locked(record).attempts();
         let episodes = locked(record).episodes.clone();
         let load = metering.finish(attempts, episodes).await;
         locked(record).load = load;

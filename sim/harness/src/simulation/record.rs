@@ -31,6 +31,8 @@ pub(super) struct Call {
 pub(super) struct Record {
     pub(super) probes: stormglass_runtime::ProbeHits,
     pub(super) calls: Vec<Call>,
+    /// The indices of the calls that repeat a failed one.
+    pub(super) retries: BTreeSet<usize>,
     /// The lines of the history: a call's index, and whether this is its completion.
     pub(super) lines: Vec<(usize, bool)>,
     /// With the position of each in the scenario.
@@ -61,6 +63,11 @@ pub(super) struct Record {
 }
 
 impl Record {
+    /// The calls that count as load.
+    pub(super) fn attempts(&self) -> Vec<Attempt> {
+        self.calls.iter().enumerate().filter_map(|(index, call)| call.attempt(self.retries.contains(&index))).collect()
+    }
+
     pub(super) fn end_workload(&mut self) {
         self.workload_calls = Some(self.calls.len());
     }
@@ -108,7 +115,7 @@ impl Call {
         matches!(self.ended, Some((_, Ok(Reply::Done))))
     }
 
-    pub(super) fn attempt(&self) -> Option<Attempt> {
+    fn attempt(&self, is_retry: bool) -> Option<Attempt> {
         let (micros, result) = self.ended.as_ref()?;
         let ending = match result {
             Ok(_) => Ending::Served,
@@ -123,6 +130,7 @@ impl Call {
             ending,
             is_continued: false,
             operation_began_micros: self.invoked_micros,
+            is_retry,
         })
     }
 

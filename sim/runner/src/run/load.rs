@@ -54,6 +54,7 @@ pub(super) async fn finish(
             _ => Ending::Refused,
         };
         let operation_began_micros = operation.invoked_micros;
+        let is_retry = clients.retries.contains(&operation.id);
         let mut start = operation_began_micros;
         let end = operation.completed_micros.unwrap_or(u64::MAX / 4);
         // An operation such as a read-modify-write sends its next request only if the last was served.
@@ -66,10 +67,18 @@ pub(super) async fn finish(
                 ending: Ending::Served,
                 is_continued: true,
                 operation_began_micros,
+                is_retry,
             });
             start = next;
         }
-        attempts.push(Attempt { during: start..end, node, ending, is_continued: false, operation_began_micros });
+        attempts.push(Attempt {
+            during: start..end,
+            node,
+            ending,
+            is_continued: false,
+            operation_began_micros,
+            is_retry,
+        });
     }
     metering.finish(attempts, injected.iter().filter_map(|fault| fault.episode.clone()).collect()).await
 }

@@ -436,6 +436,7 @@ async fn observe(
         rewrites,
         versions,
         wrong,
+        retries: _,
     } = clients;
     for mistake in mistakes {
         mistake.join().await.expect("these tasks are not cancelled");

@@ -9,7 +9,7 @@
 //! Load never drops, in total or per node: an arrival that finds no idle session at its node opens a new one, even while the node is
 //! down. Explicitly listed operations go to the sessions that they name.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -72,6 +72,8 @@ pub(super) struct ClientObservations {
     /// The cart contents that each cart update read.
     pub(super) rewrites: Rewrites,
     pub(super) versions: Versions,
+    /// The operations that repeat a failed one.
+    pub(super) retries: BTreeSet<u32>,
     /// Violations found by the concurrent keyspace changes.
     pub(super) wrong: Vec<String>,
 }
@@ -260,6 +262,9 @@ async fn serve_session(
     while let Some(order) = orders.recv().await {
         client.ask_node(order.node);
         let id = shared.invoke(session, &order);
+        if order.retries > 0 {
+            lock(&shared.observations).retries.insert(id.0);
+        }
         let now = || shared.simulator.now_micros();
         let follows_another = shared.note_invocation();
         let context = Context { plan: &shared.plan, session, timeout, now_micros: &now, follows_another };
