@@ -159,7 +159,7 @@ fn evaluate(
     ballot: Ballot,
     newest: Newest<'_>,
     receipts: &Receipts,
-) -> (SmallVec<[Step; 1]>, u64) {
+) -> (SmallVec<Step, 1>, u64) {
     // No client can know a version from this batch yet, so any of them fails a condition.
     let mut state = State::new(newest, ballot, 0);
     let versions = newest.versions_up_to(ballot);

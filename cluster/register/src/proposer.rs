@@ -44,8 +44,8 @@ pub struct Tally<'c> {
     configuration: &'c Configuration,
     /// The votes required in each replica set of the configuration.
     required: usize,
-    given: SmallVec<[NodeId; 8]>,
-    refused: SmallVec<[NodeId; 8]>,
+    given: SmallVec<NodeId, 8>,
+    refused: SmallVec<NodeId, 8>,
 }
 
 /// The state of a tally.

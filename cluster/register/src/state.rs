@@ -127,7 +127,7 @@ impl State {
     }
 
     pub(crate) fn changes(&self, feed: u32) -> Ended {
-        let outbox = Some(&self.outbox).filter(|_| self.feed == Some(feed));
+        let outbox = (self.feed == Some(feed)).then_some(&self.outbox);
         Ended::Changes(outbox.map(|outbox| outbox.changes(self.current.value.as_ref())).unwrap_or_default())
     }
 

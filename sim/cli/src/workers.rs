@@ -107,7 +107,7 @@ impl Workers {
             let job = Job { task, file: scenario.file.clone(), yaml: scenario.to_yaml(&[]) };
             self.delegate(&job, on_replay).unwrap_or_else(|error| {
                 // This is no verdict on the run, so it must not be stored. The campaign can be resumed.
-                watchdog::cannot_start(error).report(false);
+                let _same_code = watchdog::cannot_start(error).report(false);
                 std::process::exit(3)
             })
         } else {

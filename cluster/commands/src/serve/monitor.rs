@@ -62,9 +62,9 @@ impl Watch {
     }
 
     async fn keep_looking(&mut self, node: &Node<RealClusterWorld>) {
-        for looks in 0_u64.. {
+        for looks in (0..LOOKS_A_SAMPLE).cycle() {
             self.look(node);
-            if looks.is_multiple_of(LOOKS_A_SAMPLE) {
+            if looks == 0 {
                 node.take_sample();
             }
             tokio::time::sleep(LOOK).await;

@@ -31,7 +31,7 @@ pub struct Agreed {
     /// The version returned to the writer.
     pub version: Stamp,
     /// All preceding versions from the time `since` on, newest first.
-    earlier: SmallVec<[Stamp; EARLIER_MAX + 1]>,
+    earlier: SmallVec<Stamp, { EARLIER_MAX + 1 }>,
     since: u64,
     /// See [`Tagged::migration`].
     pub(super) migration: u64,
@@ -113,7 +113,7 @@ impl Agreed {
             .map(ReadRow::version)
             .into_iter()
             .chain(known.into_iter().flat_map(|known| known.earlier.iter().copied()));
-        let mut earlier: SmallVec<[Stamp; EARLIER_MAX + 1]> = all.take_while(|stamp| stamp.time >= since).collect();
+        let mut earlier: SmallVec<Stamp, { EARLIER_MAX + 1 }> = all.take_while(|stamp| stamp.time >= since).collect();
         if earlier.len() > EARLIER_MAX {
             earlier.truncate(EARLIER_MAX);
             since = earlier[EARLIER_MAX - 1].time;

@@ -91,7 +91,7 @@ impl AuthenticationSlot {
     pub fn allow(&self, bytes: usize) {
         let raise = |left: usize| left.checked_add(bytes).filter(|raised| *raised != UNLIMITED);
         // An error means that nothing is counted any more.
-        let _ = self.bytes_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, raise);
+        let _ = self.bytes_left.try_update(Ordering::Relaxed, Ordering::Relaxed, raise);
     }
 
     fn is_authenticated(&self) -> bool {
@@ -134,7 +134,7 @@ impl AsyncRead for MeteredStream {
         ready!(Pin::new(&mut self.stream).poll_read(context, buffer))?;
         let spend = |left: usize| (left != UNLIMITED).then(|| left.saturating_sub(buffer.filled().len() - before));
         // An error means that nothing is counted any more.
-        let _ = self.slot.bytes_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, spend);
+        let _ = self.slot.bytes_left.try_update(Ordering::Relaxed, Ordering::Relaxed, spend);
         Poll::Ready(Ok(()))
     }
 }

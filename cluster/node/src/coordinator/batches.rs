@@ -21,10 +21,10 @@ pub(super) fn decide<'w>(
     terms: Terms,
     ballot: Ballot,
     newest: Newest<'_>,
-) -> (SmallVec<[&'w Pending; 1]>, Decision) {
+) -> (SmallVec<&'w Pending, 1>, Decision) {
     let lent = waiting.iter().filter_map(|pending| Some((&**pending, pending.lend(terms)?)));
-    let (batch, mut proposers): (SmallVec<_>, SmallVec<[Proposer; 1]>) = lent.unzip();
-    let decision = register::decide(&mut proposers.iter_mut().collect::<SmallVec<[_; 1]>>(), ballot, newest);
+    let (batch, mut proposers): (SmallVec<_, _>, SmallVec<Proposer, 1>) = lent.unzip();
+    let decision = register::decide(&mut proposers.iter_mut().collect::<SmallVec<_, 1>>(), ballot, newest);
     batch.iter().zip(proposers).for_each(|(pending, proposer): (&&Pending, _)| pending.give_back(proposer));
     (batch, decision)
 }

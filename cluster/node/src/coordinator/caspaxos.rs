@@ -388,7 +388,7 @@ impl Coordinator {
             *level = Level::Quorum;
         }
         let (nodes, required, counted) = self.plan(key, *level)?;
-        Ok(Asking { nodes: Nodes::from_slice(&nodes), counted, required })
+        Ok(Asking { nodes: Nodes::from(&nodes[..]), counted, required })
     }
 
     /// Reads without proposing anything; `None` when the replicas do not agree.

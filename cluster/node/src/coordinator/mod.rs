@@ -90,7 +90,7 @@ pub(crate) use write::join;
 const LOCAL_READ_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Some of a key's replicas. The usual numbers need no allocation.
-pub(crate) type Nodes = smallvec::SmallVec<[NodeId; 8]>;
+pub(crate) type Nodes = smallvec::SmallVec<NodeId, 8>;
 
 /// The result of an operation's attempt in one epoch.
 pub(crate) struct Tried<T> {

@@ -185,7 +185,7 @@ impl Place {
     }
 
     /// This request, followed by those that may share its ballot. A read must not join a ballot that began before it arrived.
-    pub(super) fn batch(&self) -> SmallVec<[Arc<Pending>; 1]> {
+    pub(super) fn batch(&self) -> SmallVec<Arc<Pending>, 1> {
         let waiting = lock(&self.queue.waiting);
         let others = waiting.iter().filter(|other| !Arc::ptr_eq(other, &self.pending));
         std::iter::once(&self.pending).chain(others).take(BATCH_MAX.get()).cloned().collect()

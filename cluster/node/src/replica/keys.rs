@@ -39,13 +39,13 @@ pub(super) fn partition_in(key: &[u8]) -> Option<PartitionId> {
 }
 
 /// An engine key for one read or write. Most need no allocation.
-pub(super) type InlineKey = SmallVec<[u8; 64]>;
+pub(super) type InlineKey = SmallVec<u8, 64>;
 
 /// Like [`engine_key`].
 pub(super) fn inline_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> InlineKey {
     let mut bytes = InlineKey::with_capacity(PREFIX_BYTES + key.len());
     for part in [&keyspace.to_be_bytes()[..], &partition.0.to_be_bytes(), key] {
-        bytes.extend_from_slice(part);
+        bytes.extend(part);
     }
     bytes
 }

@@ -151,12 +151,12 @@ pub(crate) async fn serve_batch(
         finished.push((number, served));
     };
     let mut writes = writes.into_iter();
-    let mut pending = SmallVec::<[_; 3]>::new();
+    let mut pending = SmallVec::<_, 3>::new();
     while writes.len() > 0 {
         pending.push(join_all(writes.by_ref().take(JOINED_MAX).map(serve)));
     }
     poll_fn(|context| {
-        replica.db().in_one_commit(|| pending.retain(|some| Pin::new(some).poll(context).is_pending()));
+        replica.db().in_one_commit(|| pending.retain_mut(|some| Pin::new(some).poll(context).is_pending()));
         let replies = std::mem::take(&mut *lock());
         if !replies.is_empty() {
             reply(replies);

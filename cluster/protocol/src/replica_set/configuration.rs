@@ -31,7 +31,7 @@ pub const fn must_read_locally(now: usize, next: usize) -> bool {
 }
 
 /// Every request builds its configuration, so the usual sets need no allocation.
-pub(crate) type Disks = SmallVec<[Disk; 5]>;
+pub(crate) type Disks = SmallVec<Disk, 5>;
 
 /// Why a change is refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -75,7 +75,7 @@ impl Slots {
         let fitting =
             |held: usize| held.checked_add(bytes).filter(|sum| held == 0 || bytes == 0 || *sum <= self.bytes_max());
         if self.0.slots.fetch_add(1, SeqCst) < self.0.slots_max
-            && self.0.bytes.fetch_update(SeqCst, SeqCst, fitting).is_ok()
+            && self.0.bytes.try_update(SeqCst, SeqCst, fitting).is_ok()
         {
             return Some(Slot { shared: self.0.clone(), bytes });
         }

@@ -34,7 +34,7 @@ impl Pinned {
     /// Charges a table's filters, unless they would exceed the limit.
     pub(crate) fn charge_filters(&self, bytes: usize) -> Option<Charge> {
         let within_share = |used: usize| used.checked_add(bytes).filter(|sum| *sum <= self.filter_bytes_max);
-        self.filter_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, within_share).ok()?;
+        self.filter_bytes.try_update(Ordering::Relaxed, Ordering::Relaxed, within_share).ok()?;
         Some(Charge { account: Arc::clone(&self.filter_bytes), bytes })
     }
 

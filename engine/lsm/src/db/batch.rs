@@ -55,7 +55,7 @@ pub enum Expected {
 #[derive(Debug, Clone)]
 pub(super) enum Requirement {
     /// A condition on one key, and the key's state before the commit group, which the committer fills in.
-    Key { key: SmallVec<[u8; 40]>, expected: Expected, before: KeyState },
+    Key { key: SmallVec<u8, 40>, expected: Expected, before: KeyState },
     /// Nothing in the range was written or deleted after `since`.
     RangeUnchanged { start: Bytes, end: Bytes, since: Sequence, looked: Looked },
 }
@@ -87,7 +87,7 @@ pub struct Batch {
     encoded: Vec<u8>,
     count: u32,
     keyspace: Keyspace,
-    pub(super) requirements: SmallVec<[Requirement; 3]>,
+    pub(super) requirements: SmallVec<Requirement, 3>,
     /// See [`Batch::as_read_at`].
     pub(super) read_at: Option<Sequence>,
     /// Whether its puts encode application-level deletions.
@@ -154,7 +154,7 @@ impl Batch {
     #[must_use]
     pub fn require(mut self, key: impl AsRef<[u8]>, expected: Expected) -> Self {
         if self.takes_key(key.as_ref()) {
-            let key = SmallVec::from_slice(InternalKey::new(self.keyspace, key.as_ref()).as_slice());
+            let key = SmallVec::from(InternalKey::new(self.keyspace, key.as_ref()).as_slice());
             self.requirements.push(Requirement::Key { key, expected, before: KeyState::default() });
         }
         self

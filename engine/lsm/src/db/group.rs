@@ -59,7 +59,7 @@ pub(super) fn admit<'a>(
     batches: impl Iterator<Item = &'a Batch> + Clone,
     mut next_sequence: Sequence,
     before: &StateBefore,
-) -> SmallVec<[Admission; 16]> {
+) -> SmallVec<Admission, 16> {
     // Track the admitted writes only as long as a later batch has a precondition.
     let conditional = batches.clone().enumerate().filter(|(_, batch)| !batch.requirements.is_empty());
     let last_conditional = conditional.last().map_or(0, |(place, _)| place);

@@ -507,7 +507,7 @@ fn session_anomalies_are_those_of_the_definition() {
             } else {
                 let seen = rng.below(length);
                 let value = format!("v{seen}");
-                draft.read(session, "k", Some(value.as_str()).filter(|_| writes[seen as usize]), time);
+                draft.read(session, "k", writes[seen as usize].then_some(value.as_str()), time);
             }
         }
         let history = draft.finish();

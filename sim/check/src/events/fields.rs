@@ -23,8 +23,9 @@ impl<'t> Fields<'t> {
     /// The first of these fields that has a value.
     pub(crate) fn get(&self, names: &[&str]) -> Form {
         let field = |name: &&str| {
-            let is_named = |entry: &&[Form]| entry[0].text(self.text).eq_ignore_ascii_case(name.as_bytes());
-            self.forms.chunks_exact(2).find(is_named).map(|entry| entry[1]).filter(|form| !form.is_nothing())
+            let is_named = |[key, _]: &&[Form; 2]| key.text(self.text).eq_ignore_ascii_case(name.as_bytes());
+            let (entries, _) = self.forms.as_chunks();
+            entries.iter().find(is_named).map(|[_, value]| *value).filter(|form| !form.is_nothing())
         };
         names.iter().find_map(field).unwrap_or(Form::MISSING)
     }

@@ -293,7 +293,8 @@ impl Journal {
 
     /// The reads and writes of a transaction over several keys: key, value, and whether it was read.
     pub(crate) fn steps(&self, transaction: Value) -> impl Iterator<Item = (Value, Value, bool)> {
-        self.list(transaction).chunks_exact(3).map(|step| (step[0], step[1], step[2] == READ))
+        let (steps, _) = self.list(transaction).as_chunks();
+        steps.iter().map(|&[key, value, kind]| (key, value, kind == READ))
     }
 
     fn show_transaction(&self, transaction: Value) -> String {

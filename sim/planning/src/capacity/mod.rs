@@ -248,7 +248,7 @@ fn curve(file: &WorkloadFile, condition: Condition, saturation: &Saturation, poi
             && point.offered <= saturation.capacity()
             && p99_target.is_none_or(|target| point.p99_micros.is_some_and(|p99| p99 <= target))
     };
-    let saturation = Some(saturation).filter(|_| condition != Condition::AfterPause);
+    let saturation = (condition != Condition::AfterPause).then_some(saturation);
     Curve {
         condition,
         capacity: saturation.map(Saturation::capacity),

@@ -383,7 +383,7 @@ impl Committer {
         group: &[WriteRequest],
         admissions: &[Admission],
     ) -> Result<(), DiskError> {
-        let appends: SmallVec<[Append<'_>; 16]> = group
+        let appends: SmallVec<Append<'_>, 16> = group
             .iter()
             .zip(admissions)
             .filter_map(|(request, admission)| match admission {

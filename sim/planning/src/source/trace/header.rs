@@ -1,7 +1,7 @@
 //! Finds a trace's header, its delimiter, and the columns that matter.
 //! Names are compared without case, spaces and punctuation, so `Value Size (bytes)` is `valuesizebytes`.
 
-const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const DELIMITERS: [u8; 4] = *b",;\t|";
 
 /// The header may follow so many lines of titles and comments.
 const TITLE_LINES_MAX: usize = 50;

@@ -129,7 +129,7 @@ impl Listing {
         for Row { key, value, version, expires, .. } in rows {
             let document = parse(Some(&value));
             let position = self.position(&document, &definitions[self.keyspace].served);
-            order.push((position, Some(key.clone()).filter(|_| !self.is_query)));
+            order.push((position, (!self.is_query).then(|| key.clone())));
             let expires = Some(expires.map(|time| time.micros));
             found.entry(key).or_default().push(Returned {
                 document: Some(document),
