@@ -18,6 +18,8 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq strace jq sqlite3 redis-server python3-venv
       - run: rustup update stable && rustup default stable && rustup component add clippy rustfmt
       - run: .ci/run

@@ -22,6 +22,8 @@ jobs:
           # The rolling upgrades build earlier releases.
           fetch-depth: 0
       - run: rustup update stable && rustup default stable && rustup component add clippy rustfmt llvm-tools
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
       # The runbooks, the load balancer and the release files need user namespaces.
       - if: matrix.group == 'nodes' || matrix.group == 'packages'
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0

@@ -24,7 +24,7 @@ jobs:
         if: github.ref_type == 'tag'
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - uses: actions/setup-node@v4
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq python3-venv
       - run: rustup update stable && rustup default stable && cargo install --locked cargo-deb
       - run: .ci/release dist

@@ -35,5 +35,5 @@ declare module "vitest/node" {
   }
 
   export function parseCLI(words: string[]): { filter: string[]; options: object };
-  export function createVitest(mode: "test", options: object): Promise<Vitest>;
+  export function createVitest(options: object): Promise<Vitest>;
 }

@@ -91,7 +91,7 @@ net.Socket.prototype.connect = new Proxy(net.Socket.prototype.connect, {
 /** Calls the control API. @param {string} path @param {object} body @returns {Promise<string>} */
 function post(path, body) {
   const wellFormed = (/** @type {string} */ _, /** @type {unknown} */ value) =>
-    typeof value === "string" ? Buffer.from(value).toString() : value;
+    typeof value === "string" ? value.toWellFormed() : value;
   return new Promise((resolve, reject) => {
     const request = plainRequest(settings.endpoint + path, { method: "POST", agent }, (response) => {
       let text = "";

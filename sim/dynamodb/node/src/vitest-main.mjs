@@ -5,7 +5,7 @@ import { createVitest, parseCLI } from "vitest/node";
 
 Object.assign(process.env, { TEST: "true", VITEST: "true", NODE_ENV: process.env.NODE_ENV ?? "test" });
 const { filter, options } = parseCLI(["vitest", ...process.argv.slice(2)]);
-const vitest = await createVitest("test", { ...options, watch: false });
+const vitest = await createVitest({ ...options, watch: false });
 for (const project of vitest.projects) project.config.runner = fileURLToPath(new URL("vitest.mjs", import.meta.url));
 try {
   await vitest.start(filter);
