@@ -1,6 +1,7 @@
 //! Linearizable writes and pools on three real nodes, while a node that proposes for a third of the partitions is killed.
 //! The simulator checks the time that this takes (`cas-proposer-killed.yaml`); a test machine may be too busy for that.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -29,7 +30,7 @@ async fn count(mut client: Client<RealClusterWorld>, done: Arc<AtomicU64>) {
     for number in 0..ROUNDS * COUNTERS {
         let key = format!("k{}", number % COUNTERS);
         let result = client.increment(key.into(), ("n", 1), None, None, TIMEOUT).await.result;
-        assert!(matches!(result, Ok(Patched::Made { .. })), "{result:?}");
+        assert_matches!(result, Ok(Patched::Made { .. }));
         done.fetch_add(1, Ordering::Relaxed);
     }
 }

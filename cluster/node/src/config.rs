@@ -438,6 +438,8 @@ fn line_of(text: &str, key: &str) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     const GOOD: &str = "node: n1\ndata: data/n1\nnodes:\n  n1: 127.0.0.1:7101\n  n2: 127.0.0.1:7102\n";
@@ -551,7 +553,7 @@ mod tests {
         let config = NodeConfig::parse(Path::new("node.yaml"), &text.replace('\n', "\r\n")).unwrap();
         assert_eq!((config.memory_bytes, config.memtable_bytes), (256 << 20, 1_000_000));
         assert_eq!(config.request_timeout, Duration::from_secs(90));
-        assert!(matches!(config.compaction, Strategy::LazyLeveled(_)));
+        assert_matches!(config.compaction, Strategy::LazyLeveled(_));
         assert_eq!(parse_duration("1.5s"), Ok(Duration::from_millis(1_500)));
         assert!(parse_duration("5").is_err() && parse_duration("1.5.s").is_err() && parse_duration("0s").is_err());
     }

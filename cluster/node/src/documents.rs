@@ -44,11 +44,13 @@ impl Schema {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
     fn an_oversized_schema_or_document_is_refused_before_it_is_parsed() {
-        assert!(matches!(Schema::new(&" ".repeat(MAX_SCHEMA_BYTES + 1)), Err(DocumentError::TooLarge(_))));
+        assert_matches!(Schema::new(&" ".repeat(MAX_SCHEMA_BYTES + 1)), Err(DocumentError::TooLarge(_)));
         let crowded = format!("[{}[]]", "[],".repeat(CONTAINERS_MAX));
         assert!(Schema::new("true").unwrap().faults(crowded.as_bytes())[0].contains("too large to validate"));
     }

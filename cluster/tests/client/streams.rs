@@ -1,6 +1,7 @@
 //! Scans, queries, cells and feeds.
 //! Pages are small, so that every stream crosses several.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use stormglass_client::cells::{Address, Deleted, Rows, Selection};
@@ -90,7 +91,7 @@ async fn a_feed_continues_after_an_outage_and_resumes_at_a_cursor() {
     client.put("old", "v").await.unwrap();
     nodes.run("keyspace feed enable k");
     let mut rows = client.watch(Start::AllRows).stream();
-    assert!(matches!(rows.try_next().await, Ok(Some(Event::Row(row))) if row.key == "old"));
+    assert_matches!(rows.try_next().await, Ok(Some(Event::Row(row))) if row.key == "old");
     let Ok(Some(Event::Cursor(cursor))) = rows.try_next().await else { panic!("a cursor follows the rows") };
     client.put("new", "v").await.unwrap();
     wait_for_change(&mut rows, "new").await;

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests may unwrap")]
 
+use std::assert_matches;
 use std::fs;
 use std::future::{Future as _, poll_fn};
 use std::os::unix::fs::FileExt as _;
@@ -75,7 +76,7 @@ async fn a_short_append_and_a_cached_read_need_no_second_poll() {
         Poll::Ready((appended, read))
     });
     let (appended, read) = polled.await;
-    assert!(matches!(appended, Poll::Ready(Ok(0))), "{appended:?}");
+    assert_matches!(appended, Poll::Ready(Ok(0)));
     // A file system without RWF_NOWAIT may send the read to a thread.
     assert!(matches!(&read, Poll::Ready(Ok(bytes)) if &bytes[..] == b"glass") || read.is_pending(), "{read:?}");
 }
@@ -301,7 +302,7 @@ async fn an_io_task_syncs_on_its_own_thread_and_leaves_the_worker_free() {
     };
     world.tasks().spawn_io("sync", Box::pin(task));
     resume.send(()).unwrap();
-    assert!(matches!(reported.await.unwrap(), Poll::Ready(Ok(()))));
+    assert_matches!(reported.await.unwrap(), Poll::Ready(Ok(())));
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Backups are incremental, atomic under any fault, and rejected if any byte is corrupt.
 
+use std::assert_matches;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -128,9 +129,9 @@ fn removing_a_backup_keeps_the_tables_that_others_name() {
         assert_eq!((removed.tables, stored(&world.disk).len()), (2, 0));
         assert!(list(&world.disk, backups()).await.expect("a list").is_empty());
         let none = restore(&world.disk, backups(), None, Path::new("/data/none")).await;
-        assert!(matches!(none, Err(Error::NotThis { .. })), "{none:?}");
+        assert_matches!(none, Err(Error::NotThis { .. }));
         let gone = remove(&world.disk, backups(), 2).await;
-        assert!(matches!(gone, Err(Error::NotThis { .. })), "{gone:?}");
+        assert_matches!(gone, Err(Error::NotThis { .. }));
     });
 }
 
@@ -198,7 +199,7 @@ fn a_damaged_backup_is_listed_as_such_and_stops_the_removal_of_others() {
         let listed = list(&world.disk, backups()).await.expect("a list");
         assert!(listed[0].backup.is_err() && listed[1].backup.is_ok(), "{listed:?}");
         let refused = remove(&world.disk, backups(), 2).await;
-        assert!(matches!(refused, Err(Error::Corrupt { .. })), "{refused:?}");
+        assert_matches!(refused, Err(Error::Corrupt { .. }));
         assert_eq!(stored(&world.disk).len(), 2);
         remove(&world.disk, backups(), 1).await.expect("the damaged one itself may go");
     });
@@ -211,9 +212,9 @@ fn a_folder_of_somebody_else_is_left_alone() {
         world.disk.plant(Path::new("/data/backups/thesis.tex"), b"years of work");
         let (db, _) = world.open(options()).await.expect("an engine");
         let refused = backup(&db, backups()).await;
-        assert!(matches!(&refused, Err(Error::NotOurs { file, .. }) if file == "thesis.tex"), "{refused:?}");
+        assert_matches!(&refused, Err(Error::NotOurs { file, .. }) if file == "thesis.tex");
         let listed = list(&world.disk, backups()).await;
-        assert!(matches!(listed, Err(Error::NotThis { .. })), "{listed:?}");
+        assert_matches!(listed, Err(Error::NotThis { .. }));
         let into = restore(&world.disk, backups(), None, Path::new(DIRECTORY)).await;
         assert!(into.is_err());
     });

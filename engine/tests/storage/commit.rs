@@ -1,5 +1,6 @@
 //! Tests of acknowledgement durability, group commit and disk failures.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -185,12 +186,12 @@ fn a_failed_sync_poisons_the_engine_and_is_not_tried_again() {
         let error = db.put("after", "2").await.expect_err("the engine is poisoned");
         assert!(matches!(&error, Error::Poisoned { cause } if cause.operation == "sync"), "{error}");
         assert_eq!(error.outcome(), Outcome::NotApplied);
-        assert!(matches!(db.sync().await, Err(Error::Poisoned { .. })));
+        assert_matches!(db.sync().await, Err(Error::Poisoned { .. }));
         assert!(db.statistics().poisoned.is_some_and(|cause| cause.contains("sync")));
 
         assert!(db.get(b"before").await.expect("reads go on").is_some());
         assert!(db.get(&key_of(0)).await.expect("reads go on").is_none(), "what failed is not shown");
-        assert!(matches!(db.close().await, Err(Error::Poisoned { .. })));
+        assert_matches!(db.close().await, Err(Error::Poisoned { .. }));
         assert_eq!((world.disk.count("sync"), world.disk.count("append")), (syncs, appends), "something was retried");
 
         // The lock is released, and recovery determines the outcome.
@@ -208,7 +209,7 @@ fn a_failed_append_poisons_the_engine_and_its_torn_record_is_cut_off() {
         world.disk.arrange(Trouble::FailEvery("append"));
         assert_eq!(db.put(key_of(4), "lost").await.expect_err("the append failed").outcome(), Outcome::Unknown);
         world.disk.heal();
-        assert!(matches!(db.put(key_of(5), "no").await, Err(Error::Poisoned { .. })));
+        assert_matches!(db.put(key_of(5), "no").await, Err(Error::Poisoned { .. }));
         drop(db);
         settle().await;
         let (db, recovery) = world.open(Options::default()).await.expect("reopening");
@@ -296,7 +297,7 @@ fn with_an_interval_the_log_is_synced_when_it_has_passed_and_not_before() {
         db.put(key_of(4), "unsynced").await.expect("acknowledged before the sync");
         world.clock.advance(Duration::from_millis(50));
         settle().await;
-        assert!(matches!(db.put(key_of(5), "no").await, Err(Error::Poisoned { .. })));
+        assert_matches!(db.put(key_of(5), "no").await, Err(Error::Poisoned { .. }));
     });
 }
 
@@ -356,8 +357,8 @@ fn closing_makes_everything_durable_and_proven_at_any_level() {
         write_numbered(&db, 3).await;
         db.close().await.expect("closing");
         db.close().await.expect("closing again");
-        assert!(matches!(db.get(b"a").await, Err(Error::Closed)));
-        assert!(matches!(db.sync().await, Err(Error::Closed)));
+        assert_matches!(db.get(b"a").await, Err(Error::Closed));
+        assert_matches!(db.sync().await, Err(Error::Closed));
         let error = db.put("a", "1").await.expect_err("closed");
         assert!(matches!(error, Error::Closed) && error.outcome() == Outcome::NotApplied);
         let disk = world.disk.after_power_loss(Keep::Nothing);
@@ -421,7 +422,7 @@ fn an_empty_batch_asks_its_preconditions_and_writes_nothing() {
         let same = db.write(Batch::new().require("a", Expected::At(sequence))).await.expect("it holds");
         assert_eq!(same, sequence);
         let refused = db.write(Batch::new().require("a", Expected::Absent)).await;
-        assert!(matches!(refused, Err(Error::PreconditionFailed { .. })));
+        assert_matches!(refused, Err(Error::PreconditionFailed { .. }));
         assert_eq!(world.disk.calls().len(), calls);
     });
 }
@@ -468,7 +469,7 @@ fn a_probe_tests_the_disk_of_a_poisoned_engine_without_retrying_its_sync() {
         db.probe_disk().await.expect("the disk works again");
         assert!(db.probe_failure().is_none() && db.stalled_for().is_zero());
         assert!(world.disk.calls()[before..].iter().all(|call| !call.path.to_string_lossy().contains("wal-")));
-        assert!(matches!(db.put("key", "value").await, Err(Error::Poisoned { .. })));
+        assert_matches!(db.put("key", "value").await, Err(Error::Poisoned { .. }));
         // An unmounted volume leaves a directory that accepts writes.
         world.disk.unplant(&Path::new(DIRECTORY).join("STORMGLASS"));
         db.probe_disk().await.expect_err("this is not the data directory");

@@ -6,6 +6,7 @@
 //!   unreferenced             engine files are removed on open; other files are left alone
 //! ```
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -352,10 +353,10 @@ fn a_copy_that_was_not_finished_is_no_data_directory_and_the_original_goes_on() 
             prefix: "CURRENT",
             kind: engine::world::DiskErrorKind::InputOutput,
         });
-        assert!(matches!(db.checkpoint(target).await, Err(Error::Disk(_))));
+        assert_matches!(db.checkpoint(target).await, Err(Error::Disk(_)));
         disk.heal();
         let opened = Db::open(world.clone(), target, options()).await.map(drop);
-        assert!(matches!(opened, Err(Error::NotOurs { .. })), "{opened:?}");
+        assert_matches!(opened, Err(Error::NotOurs { .. }));
         settle().await;
         allowed.check(&db, |_| false, "the original").await;
         db.checkpoint(Path::new("/data/another")).await.expect("a copy");

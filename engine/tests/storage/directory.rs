@@ -1,5 +1,6 @@
 //! Tests of directory ownership and input validation.
 
+use std::assert_matches;
 use std::path::{Path, PathBuf};
 
 use engine::limits::{MAX_BATCH_BYTES, MAX_BOUND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES};
@@ -16,7 +17,7 @@ fn a_directory_in_use_is_refused_and_free_once_it_is_closed() {
     run(async {
         let world = MemoryWorld::new();
         let (db, _) = world.open(Options::default()).await.expect("an engine");
-        assert!(matches!(world.open(Options::default()).await, Err(Error::InUse { .. })));
+        assert_matches!(world.open(Options::default()).await, Err(Error::InUse { .. }));
         db.put("still", "writing").await.expect("the first engine is not disturbed");
         db.close().await.expect("closing");
         world.open(Options::default()).await.expect("free");
@@ -31,7 +32,7 @@ fn a_foreign_directory_is_refused_by_its_first_file_and_not_touched() {
         disk.plant(&inside("thesis.tex"), b"life");
         let before = disk.everything();
         let opened = MemoryWorld::on(disk.clone()).open(Options::default()).await;
-        assert!(matches!(opened, Err(Error::NotOurs { file, .. }) if file == "photos.zip"));
+        assert_matches!(opened, Err(Error::NotOurs { file, .. }) if file == "photos.zip");
         assert_eq!(disk.everything(), before);
     });
 }
@@ -44,7 +45,7 @@ fn a_log_without_a_marker_is_not_taken_for_an_empty_directory() {
         db.put("precious", "data").await.expect("a write");
         db.close().await.expect("closing");
         world.disk.unplant(&inside("STORMGLASS"));
-        assert!(matches!(world.open(Options::default()).await, Err(Error::NotOurs { .. })));
+        assert_matches!(world.open(Options::default()).await, Err(Error::NotOurs { .. }));
     });
 }
 
@@ -67,14 +68,14 @@ fn nothing_is_created_unless_it_may_be() {
     run(async {
         let options = Options { create_if_missing: false, ..Options::default() };
         let world = MemoryWorld::new();
-        assert!(matches!(world.open(options.clone()).await, Err(Error::Missing { .. })));
+        assert_matches!(world.open(options.clone()).await, Err(Error::Missing { .. }));
         assert!(world.disk.everything().is_empty());
         world.open(Options::default()).await.expect("created").0.close().await.expect("closing");
         world.open(options).await.expect("it exists");
 
         let elsewhere = Path::new("/no/such/parent");
         let opened = Db::open(MemoryWorld::new(), elsewhere, Options::default()).await;
-        assert!(matches!(opened, Err(Error::Disk(_))));
+        assert_matches!(opened, Err(Error::Disk(_)));
     });
 }
 
@@ -89,7 +90,7 @@ fn a_newer_or_damaged_marker_is_refused() {
         let mut damaged = marker.clone();
         damaged[34] ^= 1;
         world.disk.plant(&inside("STORMGLASS"), &damaged);
-        assert!(matches!(world.open(Options::default()).await, Err(Error::MarkerDamaged { .. })));
+        assert_matches!(world.open(Options::default()).await, Err(Error::MarkerDamaged { .. }));
 
         let lines = "stormglass data directory\nformat 3\n";
         let mut hasher = crc32fast::Hasher::new();
@@ -98,7 +99,7 @@ fn a_newer_or_damaged_marker_is_refused() {
         let checksum = hasher.finalize().rotate_right(15).wrapping_add(0xa282_ead8);
         world.disk.plant(&inside("STORMGLASS"), format!("{lines}checksum {checksum:08x}\n").as_bytes());
         let opened = world.open(Options::default()).await;
-        assert!(matches!(opened, Err(Error::NewerFormat { found: 3, supported: 2, .. })));
+        assert_matches!(opened, Err(Error::NewerFormat { found: 3, supported: 2, .. }));
     });
 }
 

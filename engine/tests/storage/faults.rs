@@ -8,6 +8,7 @@
 //!
 //! Whatever fails, a read gives what was written or an error.
 
+use std::assert_matches;
 use std::path::Path;
 use std::time::Duration;
 
@@ -138,7 +139,7 @@ fn without_space_for_tables_writes_are_refused_once_two_memtables_wait_and_go_on
             let found = db.get(format!("key {index}").as_bytes()).await.expect("reads go on");
             assert_eq!(found.is_some(), index < written, "key {index}");
         }
-        assert!(matches!(db.flush().await, Err(Error::OutOfSpace { .. })));
+        assert_matches!(db.flush().await, Err(Error::OutOfSpace { .. }));
         assert_eq!(db.statistics().poisoned, None);
 
         world.disk.heal();
@@ -167,7 +168,7 @@ fn a_flush_without_space_is_reported_although_only_one_memtable_waits() {
         let (db, _) = world.open(Options::default()).await.expect("an engine");
         db.put("a", "1").await.expect("a write");
         world.disk.arrange(NO_SPACE_FOR_TABLES);
-        assert!(matches!(db.flush().await, Err(Error::OutOfSpace { .. })));
+        assert_matches!(db.flush().await, Err(Error::OutOfSpace { .. }));
         db.put("b", "2").await.expect("one memtable may wait");
         world.disk.heal();
         db.flush().await.expect("space is available");
@@ -205,13 +206,13 @@ fn a_failed_manual_compaction_is_reported_at_once_and_its_outputs_are_removed() 
         }
         let before = world.disk.everything();
         world.disk.arrange(CANNOT_MAKE_TABLES);
-        assert!(matches!(db.compact().await, Err(Error::Disk(_))));
+        assert_matches!(db.compact().await, Err(Error::Disk(_)));
         world.disk.arrange(Trouble::FailNamed {
             operations: &["sync"],
             prefix: "table-",
             kind: DiskErrorKind::InputOutput,
         });
-        assert!(matches!(db.compact().await, Err(Error::Disk(_))));
+        assert_matches!(db.compact().await, Err(Error::Disk(_)));
         assert_eq!(world.disk.everything(), before);
         world.disk.heal();
         db.compact().await.expect("a merge");
@@ -235,16 +236,16 @@ fn a_poisoned_engine_makes_no_more_tables() {
             prefix: "manifest-",
             kind: DiskErrorKind::InputOutput,
         });
-        assert!(matches!(db.flush().await, Err(Error::Poisoned { .. })));
+        assert_matches!(db.flush().await, Err(Error::Poisoned { .. }));
         world.disk.heal();
         let made = world.disk.count("create");
         for _ in 0..10 {
             world.clock.advance(Duration::from_secs(1));
             settle().await;
         }
-        assert!(matches!(db.put("b", "2").await, Err(Error::Poisoned { .. })));
-        assert!(matches!(db.flush().await, Err(Error::Poisoned { .. })));
-        assert!(matches!(db.compact().await, Err(Error::Poisoned { .. })));
+        assert_matches!(db.put("b", "2").await, Err(Error::Poisoned { .. }));
+        assert_matches!(db.flush().await, Err(Error::Poisoned { .. }));
+        assert_matches!(db.compact().await, Err(Error::Poisoned { .. }));
         assert_eq!(world.disk.count("create"), made, "unreferenced tables");
         assert!(db.get(b"a").await.expect("reads go on").is_some());
         assert!(db.close().await.is_err());

@@ -2,6 +2,7 @@
 //!
 //! `UPDATE_TESTDATA=1 cargo test -p engine` rewrites the files.
 
+use std::assert_matches;
 use std::path::{Path, PathBuf};
 
 use engine::inspect::{Verdict, WalLine, WalSummary, escaped_key, wal};
@@ -137,10 +138,10 @@ fn noise_under_a_segments_name_is_damage_and_under_any_other_no_log() {
             disk.plant(&segment(7), content);
             let (lines, summary) = dump(&disk, &segment(7)).await;
             assert_eq!((lines.len(), summary.batches), (2, 0));
-            assert!(matches!(lines[1], WalLine::Damage { offset: 0, .. }));
+            assert_matches!(lines[1], WalLine::Damage { offset: 0, .. });
             disk.plant(noise, content);
             let refused = wal(&disk, noise, escaped_key, |_| {}).await;
-            assert!(matches!(refused, Err(Error::NotALog { path }) if path == noise));
+            assert_matches!(refused, Err(Error::NotALog { path }) if path == noise);
         }
         assert!(wal(&disk, Path::new("/data/nothing"), escaped_key, |_| {}).await.is_err());
     });

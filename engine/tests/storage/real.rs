@@ -1,5 +1,6 @@
 //! Runs the engine on the real disk, to check that it behaves as the in-memory one does.
 
+use std::assert_matches;
 use std::future::poll_fn;
 use std::task::Poll;
 
@@ -26,7 +27,7 @@ fn what_was_written_is_there_after_closing_and_after_a_torn_write() {
         let (db, recovery) = Db::open(RealWorld::new(), &directory, options.clone()).await.expect("an engine");
         assert_eq!(recovery.sequence, Sequence::ZERO);
         let in_use = Db::open(RealWorld::new(), &directory, options.clone()).await;
-        assert!(matches!(in_use, Err(Error::InUse { .. })));
+        assert_matches!(in_use, Err(Error::InUse { .. }));
         let writers: Vec<_> = (0..8)
             .map(|writer| {
                 let db = db.clone();

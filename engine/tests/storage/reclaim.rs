@@ -2,6 +2,7 @@
 //!
 //! Neither may change what a reader sees, with snapshots, concurrent compactions or a power loss.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use engine::compaction::{Leveled, Strategy, Tiered};
@@ -161,7 +162,7 @@ fn a_full_disk_frees_a_deleted_range_that_it_cannot_flush() {
             let kept = write(&db, 4_000..4_010, 1).await;
             crate::support::settle().await;
             world.disk().leave_room(Some(50_000));
-            assert!(matches!(db.flush().await, Err(Error::OutOfSpace { .. })));
+            assert_matches!(db.flush().await, Err(Error::OutOfSpace { .. }));
             delete(&db, 0, 4_000).await;
             db.reclaimer().run().await.expect("a pass");
             assert_holds(&after_power_loss(&world).await, &kept).await;
@@ -181,7 +182,7 @@ fn a_full_disk_accepts_a_record_that_may_use_the_reserve() {
         let (db, _) = world.open(options()).await.expect("it opens");
         crate::support::settle().await;
         world.disk().leave_room(Some(0));
-        assert!(matches!(db.put("row", "value").await, Err(Error::OutOfSpace { .. })));
+        assert_matches!(db.put("row", "value").await, Err(Error::OutOfSpace { .. }));
         db.write_using_reserve(Batch::new().put("record", "value")).await.expect("the reserve has room");
         assert!(after_power_loss(&world).await.get(b"record").await.expect("a read").is_some());
     });

@@ -1,6 +1,7 @@
 //! Fills the disk at every write: writes are rejected at once as not applied; reads, deletes and opening still work;
 //! writes resume once space is freed.
 
+use std::assert_matches;
 use std::path::Path;
 use std::time::Duration;
 
@@ -47,9 +48,9 @@ fn a_full_disk_refuses_writes_at_once_and_takes_them_again_by_itself() {
             fill(&db, &mut allowed, "first").await;
             let statistics = db.statistics();
             assert!(statistics.poisoned.is_none() && statistics.out_of_space.is_some(), "{statistics:?}");
-            assert!(matches!(db.check_writable(), Err(Error::OutOfSpace { .. })));
+            assert_matches!(db.check_writable(), Err(Error::OutOfSpace { .. }));
             let calls = world.disk.count("append");
-            assert!(matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. })));
+            assert_matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. }));
             assert_eq!(world.disk.count("append"), calls, "the disk was already known to be full");
             for number in 0..20 {
                 delete(&db, &mut allowed, &format!("first {number:04}")).await;
@@ -96,7 +97,7 @@ fn a_full_disk_is_opened_read_and_deleted_from() {
             world.disk.leave_room(Some(0));
             let (db, _) = world.open(options.clone()).await.expect("an engine on a full disk");
             allowed.check(&db, |_| false, "on a full disk").await;
-            assert!(matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. })));
+            assert_matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. }));
             for number in 0..20 {
                 delete(&db, &mut allowed, &format!("key {number:04}")).await;
             }
@@ -190,9 +191,9 @@ fn a_sync_without_space_poisons_the_engine_because_its_outcome_is_unknown() {
         settle().await;
         let kind = DiskErrorKind::NoSpace;
         world.disk.arrange(Trouble::FailNamed { operations: &["sync"], prefix: "wal-", kind });
-        assert!(matches!(db.put("a", "1").await, Err(Error::CommitFailed { .. })));
+        assert_matches!(db.put("a", "1").await, Err(Error::CommitFailed { .. }));
         world.disk.heal();
-        assert!(matches!(db.put("b", "2").await, Err(Error::Poisoned { .. })));
+        assert_matches!(db.put("b", "2").await, Err(Error::Poisoned { .. }));
     });
 }
 
@@ -206,7 +207,7 @@ fn opening_without_any_free_space_fails_and_harms_nothing() {
         db.close().await.expect("closing");
         world.disk.unplant(&Path::new(DIRECTORY).join("RESERVE"));
         world.disk.leave_room(Some(0));
-        assert!(matches!(world.open(Options::default()).await, Err(Error::OutOfSpace { .. })));
+        assert_matches!(world.open(Options::default()).await, Err(Error::OutOfSpace { .. }));
         let (reader, _) = Db::open_read_only(world.clone(), Path::new(DIRECTORY), Options::default())
             .await
             .expect("reads need no free space");
@@ -251,7 +252,7 @@ fn a_restart_does_not_let_puts_use_the_reserve() {
         let disk = world.disk.after_kill();
         disk.leave_room(Some(60_000));
         let (db, _) = MemoryWorld::on(disk).open(options).await.expect("an engine on a full disk");
-        assert!(matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. })));
+        assert_matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. }));
         delete(&db, &mut allowed, "first 0000").await;
     });
 }

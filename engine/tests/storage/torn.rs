@@ -7,6 +7,7 @@
 //!
 //! Recovery never yields a value that was not written, or a write without its predecessors.
 
+use std::assert_matches;
 use std::path::{Path, PathBuf};
 
 use engine::world::Disk;
@@ -251,7 +252,7 @@ fn segments_that_are_missing_short_long_or_old_are_refused() {
         let cut = last_record(&second);
         let (file, offset, fault) = refusal(&altered(&original, &segment(2), &second[..cut])).await;
         assert_eq!((file, offset), (segment(2), cut as u64));
-        assert!(matches!(fault, Fault::SegmentLength { .. }));
+        assert_matches!(fault, Fault::SegmentLength { .. });
 
         let longer = [&second[..], &[0; 64]].concat();
         assert_eq!(refusal(&altered(&original, &segment(2), &longer)).await.0, segment(2));
@@ -274,7 +275,7 @@ fn a_log_of_a_newer_format_is_refused_and_not_taken_for_damage() {
         log[12..16].copy_from_slice(&checksum.to_le_bytes());
         let disk = altered(&original, &segment(1), &log);
         let opened = MemoryWorld::on(disk).open(Options::default()).await;
-        assert!(matches!(opened, Err(Error::NewerFormat { found: 3, supported: 2, .. })));
+        assert_matches!(opened, Err(Error::NewerFormat { found: 3, supported: 2, .. }));
     });
 }
 

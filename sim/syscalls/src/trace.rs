@@ -252,6 +252,8 @@ fn split_result(text: &str) -> (&str, &str) {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn calls(text: &str) -> Vec<Call> {
@@ -295,8 +297,8 @@ mod tests {
     #[test]
     fn truncated_strings_and_foreign_lines_are_errors() {
         let calls = calls("7 write(3, \"\\x61\"..., 9) = 9\n7 write(3, \"a\", 1) = 1\n");
-        assert!(matches!(calls[0].strings(), Err(Error::Unsupported { line: 1, .. })));
-        assert!(matches!(calls[1].strings(), Err(Error::Unsupported { line: 2, .. })));
-        assert!(matches!(parse("7 sync() = 0\nhello world\n"), Err(Error::Unsupported { line: 2, .. })));
+        assert_matches!(calls[0].strings(), Err(Error::Unsupported { line: 1, .. }));
+        assert_matches!(calls[1].strings(), Err(Error::Unsupported { line: 2, .. }));
+        assert_matches!(parse("7 sync() = 0\nhello world\n"), Err(Error::Unsupported { line: 2, .. }));
     }
 }

@@ -1,6 +1,7 @@
 //! Golden requests and replies: the released encodings in both directions, and typed ones between builds of different ages.
 //! A request that decodes and encodes to the same body has lost nothing.
 
+use std::assert_matches;
 use std::num::NonZeroU64;
 
 use stormglass_model::documents::DocumentError;
@@ -102,7 +103,7 @@ fn a_typed_request_and_each_of_its_replies_survive_the_wire() {
     let golden =
         EncodedRequest::Typed(Call { tag: 1, timeout_micros: 9, payload: "\x0a\x01s\x1a\x01k\x38\x01".into() });
     assert_eq!(register().encode(Encoding::Typed, 9), golden);
-    assert!(matches!(Request::decode(golden), Ok((Request::Register(request), 9)) if request.command.key == "k"));
+    assert_matches!(Request::decode(golden), Ok((Request::Register(request), 9)) if request.command.key == "k");
 
     let version = Stamp { time: 5, node: NodeId(2) };
     let replies = || {

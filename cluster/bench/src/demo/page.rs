@@ -235,6 +235,8 @@ async fn request(demo: &Demo, node: NodeId, key: String, value: Option<String>, 
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn status(method: Method, path: &str, headers: &[(&'static str, &'static str)]) -> Option<u16> {
@@ -270,7 +272,7 @@ mod tests {
     #[test]
     fn buttons_send_what_actions_need() {
         let read = |name: &str, fields: Value| serde_json::from_value::<Action>(json!({ name: fields }));
-        assert!(matches!(read("heal", json!({})), Ok(Action::Heal {})));
+        assert_matches!(read("heal", json!({})), Ok(Action::Heal {}));
         assert!(matches!(
             read("cut", json!({ "between": ["n1", "n2"] })),
             Ok(Action::Cut { between: (NodeId(1), NodeId(2)) })

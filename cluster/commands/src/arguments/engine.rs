@@ -114,6 +114,8 @@ fn parse_bits(text: &str) -> Result<u32, String> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -131,7 +133,7 @@ mod tests {
             panic!("expected a tiered strategy")
         };
         assert_eq!((tiered.runs, tiered.table_bytes, tiered.levels), (6, 1 << 20, 7));
-        assert!(matches!(parse_strategy("lazy-leveled"), Ok(Strategy::LazyLeveled(_))));
+        assert_matches!(parse_strategy("lazy-leveled"), Ok(Strategy::LazyLeveled(_)));
         let unknown = parse_strategy("leveled,fanuot=8").map_err(|error| error.contains("fanuot"));
         assert_eq!(unknown, Err(true));
         assert!(parse_strategy("leveled,fanout=1").is_err() && parse_strategy("tired").is_err());

@@ -148,6 +148,7 @@ impl Group {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
     use std::future::{pending, ready};
     use std::task::{Context, Poll, Waker};
 
@@ -170,9 +171,9 @@ mod tests {
     fn a_request_is_refused_only_if_both_copies_are() {
         let shed = || ready(Response::not_started(ErrorCode::Overloaded, "overloaded"));
         let done = || ready(Response::Done(Answer::Changed { index: 7 }));
-        assert!(matches!(poll_once(response_of_either(shed(), shed())), Poll::Ready(Response::NotStarted(_))));
-        assert!(matches!(poll_once(response_of_either(shed(), done())), Poll::Ready(Response::Done(_))));
-        assert!(matches!(poll_once(response_of_either(pending(), done())), Poll::Ready(Response::Done(_))));
+        assert_matches!(poll_once(response_of_either(shed(), shed())), Poll::Ready(Response::NotStarted(_)));
+        assert_matches!(poll_once(response_of_either(shed(), done())), Poll::Ready(Response::Done(_)));
+        assert_matches!(poll_once(response_of_either(pending(), done())), Poll::Ready(Response::Done(_)));
         assert!(poll_once(response_of_either(shed(), pending())).is_pending());
         assert!(poll_once(response_of_either(pending(), shed())).is_pending());
     }

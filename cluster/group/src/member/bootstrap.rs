@@ -215,6 +215,8 @@ pub(super) fn refusal(local: &Local, affiliation: &Affiliation, founding: &Found
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn from_file(others: &[(u16, u64)]) -> FileBootstrap {
@@ -236,7 +238,7 @@ mod tests {
     #[track_caller]
     fn waits(from_file: &FileBootstrap, node: u16, reason: &str) {
         let step = from_file.decide(NodeId(node), 10);
-        assert!(matches!(&step, Step::Wait(why) if why.contains(reason)), "{step:?}");
+        assert_matches!(&step, Step::Wait(why) if why.contains(reason));
     }
 
     #[test]

@@ -190,6 +190,8 @@ impl Restored {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     const NOW: Instant = Instant::from_micros(10_000_000);
@@ -217,7 +219,7 @@ mod tests {
     #[track_caller]
     fn waits(restored: &Restored, own: u16, reason: &str) {
         let step = restored.decide(NodeId(own), &members(&[1, 2, 3]), NOW);
-        assert!(matches!(&step, Step::Wait(why) if why.contains(reason)), "{step:?}");
+        assert_matches!(&step, Step::Wait(why) if why.contains(reason));
     }
 
     #[test]
@@ -249,6 +251,6 @@ mod tests {
         // Contact from a member that is not in the backup.
         let mut alone = restored(&[]);
         alone.hear_live_member(NodeId(4));
-        assert!(matches!(alone.decide(NodeId(1), &members(&[1]), NOW), Step::Wait(why) if why.contains("n4 was not")));
+        assert_matches!(alone.decide(NodeId(1), &members(&[1]), NOW), Step::Wait(why) if why.contains("n4 was not"));
     }
 }

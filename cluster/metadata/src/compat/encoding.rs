@@ -294,6 +294,8 @@ pub fn decode_entry(json: &[u8], cluster_version: u32) -> serde_json::Result<com
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use stormglass_protocol::outcome::ErrorCode;
 
     use super::*;
@@ -369,6 +371,6 @@ mod tests {
         let entry = encode_entry(proposal(truncate()), 3).unwrap();
         assert_eq!(decode_entry(&entry, 3).unwrap(), proposal(truncate()));
         let older = decode_entry(&entry, 2).unwrap().command;
-        assert!(matches!(&older, Working::Set { name, value: Some(_), .. } if name == EXTENSION), "{older:?}");
+        assert_matches!(&older, Working::Set { name, value: Some(_), .. } if name == EXTENSION);
     }
 }

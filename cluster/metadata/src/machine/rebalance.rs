@@ -383,6 +383,8 @@ fn nodes<'n>(nodes: impl IntoIterator<Item = &'n NodeId>) -> Vec<NodeId> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::super::records::Founding;
     use super::*;
     use crate::Rejection;
@@ -497,7 +499,7 @@ mod tests {
         tried.apply(Command::Balance(Balance { evenly: true, is_paused: false })).unwrap();
         assert_eq!(tried.0.next_step(), None);
         tried.apply(Command::KnowDisk { node: NodeId(4), disk: 4, instead_of: 0, speaks: 1 }).unwrap();
-        assert!(matches!(tried.0.next_step(), Some(Command::MovePartitions { .. })));
+        assert_matches!(tried.0.next_step(), Some(Command::MovePartitions { .. }));
     }
 
     #[test]
@@ -518,7 +520,7 @@ mod tests {
         }
         let epoch = tried.0.plan().unwrap().epoch;
         tried.apply(Command::DiskFilled { node: awaited, disk: new, epoch, unread: Vec::new() }).unwrap();
-        assert!(matches!(tried.0.next_step(), Some(Command::MovePartitions { .. })));
+        assert_matches!(tried.0.next_step(), Some(Command::MovePartitions { .. }));
     }
 
     #[test]

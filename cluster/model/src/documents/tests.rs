@@ -2,6 +2,8 @@
 //!
 //! The published test suites of both RFCs are run separately. These cases are derived from them.
 
+use std::assert_matches;
+
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -88,11 +90,11 @@ fn a_patch_is_atomic_and_reports_why_it_failed() {
 fn a_small_patch_makes_no_endless_document_and_no_endless_work() {
     let copies = (0..40).map(|_| json!({ "op": "copy", "from": "", "path": "/-" })).collect::<Value>();
     let grown = patched(r#"["0123456789"]"#, &copies.to_string());
-    assert!(matches!(grown, Err(DocumentError::TooLarge(_))), "{grown:?}");
+    assert_matches!(grown, Err(DocumentError::TooLarge(_)));
     let (long, first) = (vec![0; 1_000_000], json!({ "op": "add", "path": "/0", "value": 0 }));
     let patch = (0..1_000).map(|_| first.clone()).collect::<Value>();
     let slow = patched(&json!(long).to_string(), &patch.to_string());
-    assert!(matches!(slow, Err(DocumentError::TooLarge(_))));
+    assert_matches!(slow, Err(DocumentError::TooLarge(_)));
 }
 
 fn too_large(document: &str, operations: impl Iterator<Item = Value>) -> String {
@@ -116,7 +118,7 @@ fn no_operation_nests_a_document_beyond_the_limit() {
     let long = json!({ "op": "remove", "path": "/".repeat(100_000) });
     assert!(too_large("{}", [long].into_iter()).len() < 200);
     let deep = Bytes::from(r#"{"a":"#.repeat(50_000) + "1" + &"}".repeat(50_000));
-    assert!(matches!(Patch::Merge(deep).apply(None), Err(DocumentError::Malformed(_))));
+    assert_matches!(Patch::Merge(deep).apply(None), Err(DocumentError::Malformed(_)));
 }
 
 #[test]

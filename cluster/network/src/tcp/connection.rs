@@ -195,6 +195,8 @@ async fn write_batch(
 mod tests {
     #![allow(clippy::unwrap_used, reason = "a test that fails to unwrap has failed")]
 
+    use std::assert_matches;
+
     use stormglass_world::ClientId;
 
     use super::super::inbox::inbox;
@@ -210,7 +212,7 @@ mod tests {
         client.write_all(&frame[..50_000]).await.unwrap();
         let ending =
             read_frames(node, Decoder::default(), Peer::Client(ClientId(1)), &sender, Duration::from_millis(5)).await;
-        assert!(matches!(&ending, Ending::InputOutput(why) if why.contains("stalled")), "{ending:?}");
+        assert_matches!(&ending, Ending::InputOutput(why) if why.contains("stalled"));
     }
 
     #[tokio::test]

@@ -332,12 +332,14 @@ fn legacy_reply(state: &BackupState, number: u32) -> BackupReply {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
     fn a_node_that_restarted_during_its_copy_has_no_backup() {
         let reply = |last, making| legacy_reply(&BackupState { last, making, ..Default::default() }, 7);
         assert_eq!((reply(6, 7), reply(7, 0)), (BackupReply::Working, BackupReply::Done));
-        assert!(matches!(reply(6, 0), BackupReply::Failed(_)));
+        assert_matches!(reply(6, 0), BackupReply::Failed(_));
     }
 }

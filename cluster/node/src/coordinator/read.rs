@@ -361,6 +361,8 @@ fn stamp_of(row: Option<&ReadRow>) -> Option<Stamp> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use bytes::Bytes;
 
     use super::*;
@@ -449,7 +451,7 @@ mod tests {
         let mut refused = operation(3, Level::ONE).after(seen);
         assert_eq!((1..3).find_map(|node| refused.on_answer(NodeId(node), Ok(Some(held(5))), 1)), None);
         let last = refused.on_answer(NodeId(3), Err(Error::not_applied(ErrorCode::Unavailable, "no")), 1);
-        assert!(matches!(last, Some(ReadStep::Fail(failure)) if !failure.is_unknown()));
+        assert_matches!(last, Some(ReadStep::Fail(failure)) if !failure.is_unknown());
     }
 
     #[test]
@@ -475,7 +477,7 @@ mod tests {
         read.on_answer(NodeId(1), Ok(Some(held(5))), 1);
         read.on_answer(NodeId(2), Ok(Some(held(9))), 2);
         assert_eq!(read.on_not_stored(NodeId(1), None), None);
-        assert!(matches!(read.on_not_stored(NodeId(3), None), Some(ReadStep::Fail(failure)) if !failure.is_unknown()));
+        assert_matches!(read.on_not_stored(NodeId(3), None), Some(ReadStep::Fail(failure)) if !failure.is_unknown());
     }
 
     #[test]
@@ -487,7 +489,7 @@ mod tests {
         read.counted = placement.configuration(PartitionId(0)).into();
         read.on_answer(NodeId(1), Err(Error::not_applied(ErrorCode::Unavailable, "the replica is being rebuilt")), 1);
         read.on_answer(NodeId(2), Ok(Some(held(5))), 1);
-        assert!(matches!(read.on_answer(NodeId(3), Ok(None), 1), Some(ReadStep::WriteBack { .. })));
+        assert_matches!(read.on_answer(NodeId(3), Ok(None), 1), Some(ReadStep::WriteBack { .. }));
         assert_eq!(read.on_stored(NodeId(1)), None, "a rebuilding replica does not count toward the quorum");
         assert_eq!(read.on_stored(NodeId(3)), Some(ReadStep::Answer(Some(held(5)))));
     }

@@ -1,6 +1,8 @@
 //! Golden frames: what older builds send is decoded as the working message, and the message is encoded as they expect it.
 //! The bytes leave out the protocol version, with which every frame starts.
 
+use std::assert_matches;
+
 use stormglass_world::NodeId;
 
 use super::*;
@@ -110,7 +112,7 @@ fn a_typed_reply_keeps_code_outcome_and_message_apart() {
 #[test]
 fn garbage_an_empty_envelope_and_a_frame_for_a_newer_build_are_refused() {
     let decode = |bytes: &'static [u8]| Message::decode(Bytes::from_static(bytes));
-    assert!(matches!(decode(b"\xff\x01garbage"), Err(MalformedMessage::NotAMessage(_))));
+    assert_matches!(decode(b"\xff\x01garbage"), Err(MalformedMessage::NotAMessage(_)));
     assert_eq!(decode(b"\x08\x05"), Err(MalformedMessage::UnknownBody));
     assert_eq!(decode(b"\x38\x63\x8a\x02\0"), Err(MalformedMessage::OtherVersion(99)));
 }

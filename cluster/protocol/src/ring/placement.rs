@@ -454,6 +454,8 @@ fn deal(members: &[NodeId], partitions: usize) -> Vec<NodeId> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn members(count: u16) -> Vec<NodeId> {
@@ -532,11 +534,11 @@ mod tests {
     #[test]
     fn impossible_placements_are_refused() {
         let refused = |replication, partitions| Placement::new(1, &members(3), replication, partitions).unwrap_err();
-        assert!(matches!(refused(4, 64), PlacementError::MoreReplicasThanNodes { .. }));
-        assert!(matches!(refused(0, 64), PlacementError::NoReplicas));
-        assert!(matches!(refused(3, 100), PlacementError::PartitionsNotPowerOfTwo(100)));
-        assert!(matches!(refused(3, 131_072), PlacementError::PartitionsNotPowerOfTwo(_)));
-        assert!(matches!(refused(3, 2), PlacementError::FewerPartitionsThanNodes { .. }));
+        assert_matches!(refused(4, 64), PlacementError::MoreReplicasThanNodes { .. });
+        assert_matches!(refused(0, 64), PlacementError::NoReplicas);
+        assert_matches!(refused(3, 100), PlacementError::PartitionsNotPowerOfTwo(100));
+        assert_matches!(refused(3, 131_072), PlacementError::PartitionsNotPowerOfTwo(_));
+        assert_matches!(refused(3, 2), PlacementError::FewerPartitionsThanNodes { .. });
     }
 
     #[test]

@@ -139,6 +139,7 @@ impl<R> Drop for Exchange<R> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
     use std::future::Future;
     use std::pin::pin;
     use std::task::Context;
@@ -152,7 +153,7 @@ mod tests {
         let mut second = exchanges.open();
         assert!(exchanges.deliver(second.number(), NodeId(3), ReplicaReply::default()));
         let next = pin!(second.reply()).poll(&mut Context::from_waker(Waker::noop()));
-        assert!(matches!(next, Poll::Ready((NodeId(3), _))));
+        assert_matches!(next, Poll::Ready((NodeId(3), _)));
         let number = first.number();
         drop(first);
         assert!(!exchanges.deliver(number, NodeId(3), ReplicaReply::default()));

@@ -352,6 +352,8 @@ pub fn decode(frame: Bytes) -> Result<Message, MalformedMessage> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -376,7 +378,7 @@ mod tests {
     fn garbage_and_an_empty_envelope_are_refused() {
         let empty = Envelope { version: SPEAK_VERSION, request: 1, ..Default::default() }.encode_to_vec();
         assert_eq!(decode(Bytes::from(empty)), Err(MalformedMessage::UnknownBody));
-        assert!(matches!(decode(Bytes::from_static(b"\xff\x01garbage")), Err(MalformedMessage::NotAMessage(_))));
+        assert_matches!(decode(Bytes::from_static(b"\xff\x01garbage")), Err(MalformedMessage::NotAMessage(_)));
     }
 
     #[test]

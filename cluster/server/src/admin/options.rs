@@ -178,6 +178,8 @@ fn check_levels(keyspace: &Keyspace) -> Result<(), Error> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -187,8 +189,8 @@ mod tests {
             let options = KeyspaceOptions { replication: Some(replication), write, ..KeyspaceOptions::default() };
             options.alter("users", &Description::default(), true)
         };
-        assert!(matches!(steps(5, "4").unwrap()[..], [AlterStep::Replicate(5), AlterStep::Commit(_)]));
-        assert!(matches!(steps(1, "one").unwrap()[..], [AlterStep::Commit(_), AlterStep::Replicate(1)]));
+        assert_matches!(steps(5, "4").unwrap()[..], [AlterStep::Replicate(5), AlterStep::Commit(_)]);
+        assert_matches!(steps(1, "one").unwrap()[..], [AlterStep::Commit(_), AlterStep::Replicate(1)]);
         assert_eq!(steps(5, "6").unwrap_err().code(), ErrorCode::InvalidConsistencyLevel);
         assert_eq!(steps(0, "all").unwrap_err().code(), ErrorCode::InvalidRequest);
     }

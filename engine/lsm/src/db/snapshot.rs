@@ -148,6 +148,8 @@ impl Registry {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn take(registry: &Arc<Registry>, sequence: u64, seconds: u64) -> Snapshot {
@@ -178,7 +180,7 @@ mod tests {
         let young = take(&registry, 6, 8);
         let later = Instant::from_micros(12_000_000);
         assert!(old.check(Instant::from_micros(11_000_000)).is_ok());
-        assert!(matches!(old.check(later), Err(Error::SnapshotTooOld { sequence: Sequence(5), .. })));
+        assert_matches!(old.check(later), Err(Error::SnapshotTooOld { sequence: Sequence(5), .. }));
         assert_eq!(registry.horizon(later).sequences, [Sequence(6)]);
         assert!(old.check(Instant::from_micros(0)).is_err(), "an expired snapshot stays expired");
         assert!(young.check(later).is_ok());

@@ -1,5 +1,7 @@
 //! Tests of record framing: records round-trip, and anything else is rejected.
 
+use std::assert_matches;
+
 use super::*;
 use crate::format::operation::{OperationRef, Operations, put_payload};
 
@@ -61,5 +63,5 @@ fn a_valid_checksum_over_nonsense_is_not_called_a_torn_write() {
 
     let mut buffer = BytesMut::new();
     encode(&mut buffer, PLACE, Kind::Seal, Sequence(9), 59, |_| {});
-    assert!(matches!(read(&buffer.freeze(), PLACE), Err(Fault::ImpossibleHeader { .. })));
+    assert_matches!(read(&buffer.freeze(), PLACE), Err(Fault::ImpossibleHeader { .. }));
 }

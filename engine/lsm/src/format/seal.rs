@@ -187,6 +187,8 @@ fn decompress(mut body: &[u8], compression: Compression) -> Result<Bytes, Fault>
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn sealed(payload: &[u8], compression: Compression) -> Bytes {
@@ -218,8 +220,8 @@ mod tests {
     #[test]
     fn a_block_elsewhere_flipped_or_cut_is_refused() {
         let bytes = sealed(&[b'x'; 300], Compression::Lz4);
-        assert!(matches!(open(8, 100, &bytes), Err(Fault::BadChecksum { .. })));
-        assert!(matches!(open(7, 101, &bytes), Err(Fault::BadChecksum { .. })));
+        assert_matches!(open(8, 100, &bytes), Err(Fault::BadChecksum { .. }));
+        assert_matches!(open(7, 101, &bytes), Err(Fault::BadChecksum { .. }));
         for index in 0..bytes.len() {
             let mut flipped = bytes.to_vec();
             flipped[index] ^= 0x10;
@@ -246,7 +248,7 @@ mod tests {
                 open(7, 100, &checked(&length.to_le_bytes(), kind)),
                 Err(Fault::ImpossibleBlock { length: u64::from(length) })
             );
-            assert!(matches!(open(7, 100, &checked(&[1, 0], kind)), Err(Fault::MalformedBlock { .. })));
+            assert_matches!(open(7, 100, &checked(&[1, 0], kind)), Err(Fault::MalformedBlock { .. }));
             assert!(matches!(
                 open(7, 100, &checked(&[9, 0, 0, 0, 0xff, 0xff], kind)),
                 Err(Fault::MalformedBlock { .. })

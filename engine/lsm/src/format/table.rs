@@ -99,6 +99,8 @@ fn checksum(number: u64, offset: u64, checked: &[u8]) -> u32 {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -115,7 +117,7 @@ mod tests {
         assert_eq!(bytes.len(), FOOTER_BYTES);
         assert_eq!(Footer::decode(9, 700, &bytes), Ok(footer));
         assert_eq!(Footer::decode(8, 700, &bytes), Err(Fault::WrongTable { found: 9, expected: 8 }));
-        assert!(matches!(Footer::decode(9, 701, &bytes), Err(Fault::BadChecksum { .. })));
+        assert_matches!(Footer::decode(9, 701, &bytes), Err(Fault::BadChecksum { .. }));
         for index in 0..FOOTER_BYTES {
             let mut flipped = bytes.to_vec();
             flipped[index] ^= 0x20;

@@ -1,5 +1,6 @@
 //! Applies each step to the engine and the model, and compares the results.
 
+use std::assert_matches;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -336,7 +337,7 @@ impl Player {
         let other = db.keyspace("other").await.expect("it is known");
         self.compare(&db, 0, &self.model.state).await;
         self.compare(&other, 1, &self.model.state).await;
-        assert!(matches!(db.put("a", "b").await, Err(Error::ReadOnly)));
+        assert_matches!(db.put("a", "b").await, Err(Error::ReadOnly));
     }
 
     async fn reopen(&mut self, end: End, options: Options) {

@@ -236,6 +236,8 @@ impl Visitor<'_> for Stop {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn line(text: &str, path: &str) -> Option<usize> {
@@ -275,7 +277,7 @@ mod tests {
     fn what_is_not_yaml_is_refused_with_the_line_and_what_is_empty_is_called_empty() {
         let (line, _, flaw) = *tree("name: x\nfaults: [1, 2\nabout: y\n").expect_err("refused");
         assert_eq!(line, Some(3));
-        assert!(matches!(flaw, Flaw::Syntax { message } if !message.contains("at line 3")));
+        assert_matches!(flaw, Flaw::Syntax { message } if !message.contains("at line 3"));
         for empty in ["", "\n\n", "# only a comment\n", "---\n", "~\n"] {
             assert_eq!(tree(empty).expect_err("refused").2, Flaw::Empty, "{empty:?}");
         }

@@ -302,6 +302,8 @@ fn not_understood(text: &str, expected: &'static str) -> Flaw {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -342,8 +344,8 @@ mod tests {
     fn a_range_may_be_one_time_and_may_not_run_backwards() {
         assert_eq!(time_range("1s..3s"), Ok(TimeRange { least_micros: 1_000_000, most_micros: 3_000_000 }));
         assert_eq!(time_range("500ms"), Ok(TimeRange::fixed(500_000)));
-        assert!(matches!(time_range("3s..1s"), Err(Flaw::RangeBackwards { .. })));
-        assert!(matches!(time_range("1..3s"), Err(Flaw::NotUnderstood { .. })));
+        assert_matches!(time_range("3s..1s"), Err(Flaw::RangeBackwards { .. }));
+        assert_matches!(time_range("1..3s"), Err(Flaw::NotUnderstood { .. }));
         assert_eq!(time_range("1s..3s").map(|range| range.to_string()), Ok("1s..3s".into()));
     }
 
@@ -361,10 +363,10 @@ mod tests {
         assert_eq!(share("100%"), Ok(WHOLE_PPM));
         assert_eq!(share("25ppm"), Ok(25));
         assert_eq!(share_text(1_000), "0.1%");
-        assert!(matches!(share("101%"), Err(Flaw::OutOfBounds { .. })));
-        assert!(matches!(share("0.5"), Err(Flaw::NotUnderstood { .. })));
+        assert_matches!(share("101%"), Err(Flaw::OutOfBounds { .. }));
+        assert_matches!(share("0.5"), Err(Flaw::NotUnderstood { .. }));
         assert_eq!(drift("-50ppm"), Ok(-50));
-        assert!(matches!(drift("11%"), Err(Flaw::OutOfBounds { .. })));
+        assert_matches!(drift("11%"), Err(Flaw::OutOfBounds { .. }));
     }
 
     #[test]

@@ -122,6 +122,8 @@ fn first_sentence(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -141,8 +143,8 @@ mod tests {
         let listed = library(folder.path()).expect("the directory exists");
         assert_eq!(listed.len(), 2);
         assert_eq!(listed[0].as_ref().map(|entry| entry.summary.as_str()).ok(), Some("One thing."));
-        assert!(matches!(listed[1], Err(ScenarioError::Refused(_))));
-        assert!(matches!(library(&folder.path().join("none")), Err(ScenarioError::Unreadable { .. })));
+        assert_matches!(listed[1], Err(ScenarioError::Refused(_)));
+        assert_matches!(library(&folder.path().join("none")), Err(ScenarioError::Unreadable { .. }));
     }
 
     #[test]

@@ -7,6 +7,7 @@ mod declarations;
 mod faults;
 mod schedule;
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -417,7 +418,7 @@ fn text_that_is_no_scenario_at_all_is_refused() {
     assert!(complaints("name: x\n---\nname: y\n")[0].contains("more than one document"));
     let folder = tempfile::tempdir().expect("a temporary directory");
     let path = folder.path().join("x.yaml");
-    assert!(matches!(load(&path), Err(ScenarioError::Unreadable { .. })));
+    assert_matches!(load(&path), Err(ScenarioError::Unreadable { .. }));
     std::fs::write(&path, [0xff, 0xfe]).expect("written");
     assert!(load(&path).expect_err("refused").to_string().contains("UTF-16; save it as UTF-8"));
 }

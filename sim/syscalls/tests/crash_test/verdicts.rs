@@ -1,5 +1,6 @@
 //! Verdicts, errors and reports of whole tests: what is refused, what is undecided, and what is left on the disk.
 
+use std::assert_matches;
 use std::fs;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -80,7 +81,7 @@ fn a_write_by_an_untraced_process_is_refused() {
         let mut writer = Command::new("sh").args(["-c", &writer]).spawn().unwrap();
         let result = case.run();
         writer.kill().and_then(|()| writer.wait()).unwrap();
-        assert!(matches!(result, Err(Error::Diverged { .. })), "{result:?}");
+        assert_matches!(result, Err(Error::Diverged { .. }));
     }
 }
 
@@ -175,7 +176,7 @@ fn a_test_can_be_cancelled() {
     if has_tools(&[]) {
         let (case, cancel) = (Case::new(SETUP, REPLACE, CHECK), AtomicBool::new(false));
         let result = crash_test(&case.options, &cancel, &mut |_| cancel.store(true, Ordering::Relaxed));
-        assert!(matches!(result, Err(Error::Interrupted)));
+        assert_matches!(result, Err(Error::Interrupted));
     }
 }
 

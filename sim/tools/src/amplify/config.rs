@@ -389,6 +389,8 @@ pub(super) fn lazy_leveled(runs: usize, table_bytes: u64) -> Strategy {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -398,7 +400,7 @@ mod tests {
         let config = Config::parse(text).expect("the config is valid");
         assert_eq!((config.workload.keys, config.memtable_bytes), (100_000_000, 32 << 20));
         assert_eq!(config.workload.lives_micros, Some(7 * 86_400_000_000));
-        assert!(matches!(config.strategy, Strategy::Tiered(tiered) if tiered.runs == 8));
+        assert_matches!(config.strategy, Strategy::Tiered(tiered) if tiered.runs == 8);
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Corruption anywhere in a file gives an error with the file and offset, never a wrong result or a panic.
 
+use std::assert_matches;
+
 use bytes::BytesMut;
 
 use super::*;
@@ -223,11 +225,11 @@ fn a_failing_disk_is_no_damage_and_an_error_met_while_moving_is_kept() {
         file.fail();
         let mut cursor = table.cursor(CursorSettings { fill_cache: true, readahead_bytes: 0 });
         cursor.seek(Seek::First);
-        assert!(matches!(cursor.load().await, Err(Error::Disk(_))));
+        assert_matches!(cursor.load().await, Err(Error::Disk(_)));
         assert_eq!(cursor.at(), At::Unloaded);
         let key = &entries[0].key;
         let found = table.get(key, key_hash(key), Sequence(600), &mut ReadCost::default()).await;
-        assert!(matches!(found, Err(Error::Disk(_))));
+        assert_matches!(found, Err(Error::Disk(_)));
     });
 }
 

@@ -1,5 +1,6 @@
 //! Compares verdicts with brute force on small histories, and checks long ones with known verdicts.
 
+use std::assert_matches;
 use std::collections::{BTreeSet, VecDeque};
 
 use stormglass_world::Rng;
@@ -313,7 +314,7 @@ fn what_lies_between_two_certain_states_is_judged_alone() {
     let journal = parse(text.as_bytes(), ModelName::Register);
     let problem = Problem::<Register>::of(&journal, &journal.calls);
     assert!(problem.pieces.len() > 10, "{}", problem.pieces.len());
-    assert!(matches!(search(&problem, &BUDGET), Found::Order(order) if order.len() == 1_200));
+    assert_matches!(search(&problem, &BUDGET), Found::Order(order) if order.len() == 1_200);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Reading and writing histories of transactions, and rejecting invalid ones.
 
+use std::assert_matches;
 use std::io::Read;
 
 use super::specimen::TransactionSpecimen;
@@ -41,7 +42,7 @@ fn jepsens_events_are_joined_into_transactions() {
     let values: Vec<&str> = history.elements(*from, *end).iter().map(|value| history.value_name(*value)).collect();
     assert_eq!((history.key_name(*key), values), ("k", vec!["4", "5"]));
     assert_eq!((second.outcome, second.completed), (TransactionOutcome::Aborted, Some(3)));
-    assert!(matches!(history.operations_of(second), [MicroOperation::ReadUnknown { .. }]));
+    assert_matches!(history.operations_of(second), [MicroOperation::ReadUnknown { .. }]);
     assert_eq!((third.outcome, third.completed), (TransactionOutcome::Unknown, None));
     assert_eq!(history.model(), Some(TransactionModel::ListAppend));
 }
@@ -57,7 +58,7 @@ fn a_vector_of_events_and_json_lines_are_read_the_same() {
         "\n",
     );
     let history = read(lines);
-    assert!(matches!(history.operations_of(&history.transactions()[0])[1], MicroOperation::ReadNothing { .. }));
+    assert_matches!(history.operations_of(&history.transactions()[0])[1], MicroOperation::ReadNothing { .. });
     assert_eq!(written(&history), lines.replace("\n\n", "\n"));
 }
 
