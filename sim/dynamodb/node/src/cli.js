@@ -52,7 +52,7 @@ function parse(words) {
 
 /** The arguments of `node`. @param {string[]} words */
 function runnerCommand([name, ...rest]) {
-  const oldest = name === "vitest" ? "4.1" : name === "jest" ? "30" : fail(2, "expected vitest or jest; see --help");
+  const oldest = name === "vitest" ? "5" : name === "jest" ? "30" : fail(2, "expected vitest or jest; see --help");
   let version;
   try {
     version = require(`${name}/package.json`).version;

@@ -86,7 +86,8 @@ class Worker {
   async search(runner, names) {
     if (names.some((name) => name.includes(SKIP_TAG))) return false;
     const file = path.relative(settings.root, this.callers.testFile);
-    const pattern = `^${names.join(" ").replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`;
+    const fullName = names.join(runner === "vitest" ? " > " : " ");
+    const pattern = `^${fullName.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`;
     const command = ["npx", "storm-test", runner, file, "-t", pattern];
     command.push(...settings.applications.map((name) => `--storm-app=${name}`));
     command.push(...settings.libraries.map((name) => `--storm-library=${name}`));
