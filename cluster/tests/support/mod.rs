@@ -143,6 +143,13 @@ impl Server {
         Self { child, greeting, log }
     }
 
+    /// Its resident memory without mapped files; `None` on systems other than Linux.
+    pub(crate) fn anonymous_kib(&self) -> Option<u64> {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id())).ok()?;
+        let line = status.lines().find_map(|line| line.strip_prefix("RssAnon:"))?;
+        Some(line.trim_end_matches("kB").trim().parse().unwrap())
+    }
+
     /// Its log since it was ready.
     pub(crate) fn log(&self) -> String {
         self.log.lock().unwrap().clone()
