@@ -153,13 +153,18 @@ impl Output {
 
 /// The command that runs a saved scenario, or else a generated one.
 ///
-/// It names this program, because the options that Cargo built it with are unknown. A test has no such command, and Cargo keeps it in `deps`.
+/// It names this program, because the options that Cargo built it with are unknown. A test has no such command.
 pub(super) fn replay_command(file: Option<&Path>) -> String {
-    let is_test = |program: &Path| program.parent().is_some_and(|folder| folder.ends_with("deps"));
     let program = std::env::args_os().next().filter(|program| !is_test(Path::new(program)));
     let program = program.map_or("cargo run --release --".into(), |it| reports::shell_word(&it.to_string_lossy()));
     let file = file.map(|file| format!(" {}", reports::shell_word(&file.to_string_lossy())));
     format!("{program} run{}", file.unwrap_or_default())
+}
+
+/// Cargo appends a hash to the name of a test program.
+fn is_test(program: &Path) -> bool {
+    let name = program.file_stem().unwrap_or_default().to_string_lossy();
+    name.rsplit_once('-').is_some_and(|(_, hash)| hash.len() == 16 && hash.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }
 
 /// Overwrites the line of progress, on a terminal.
@@ -333,5 +338,16 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
             "never_hit": campaign.never_hit, "traces": traces, "uncovered": campaign.uncovered,
         });
         Ok(Output { verdict, json, text })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_test_is_not_offered_as_the_command_that_replays() {
+        assert_eq!(replay_command(None), "cargo run --release -- run");
+        assert!(!is_test(Path::new("target/release/redb-guest")));
     }
 }
