@@ -30,23 +30,32 @@ macro_rules! original {
 
 /// Defines C functions. In a run, a body's `Some` is the result; otherwise the original is called.
 ///
-/// Arguments after a semicolon are variadic in C. On Linux such integers are passed like any others.
+/// Arguments after a semicolon are variadic in C. As in libc's own `syscall`, all are read, also those that the caller has left out.
 macro_rules! replace {
     () => {};
     (fn $name:ident($($argument:ident: $kind:ty),*) -> $result:ty $body:block $($rest:tt)*) => {
-        replace!(@one $name($($argument: $kind),*) -> $result, unsafe extern "C" fn($($kind),*) -> $result, $body);
-        replace!($($rest)*);
-    };
-    (fn $name:ident($($argument:ident: $kind:ty),*; $($more:ident: $other:ty),*) -> $result:ty $body:block $($rest:tt)*) => {
-        replace!(@one $name($($argument: $kind,)* $($more: $other),*) -> $result, unsafe extern "C" fn($($kind,)* ...) -> $result, $body);
-        replace!($($rest)*);
-    };
-    (@one $name:ident($($argument:ident: $kind:ty),*) -> $result:ty, $signature:ty, $body:block) => {
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $name($($argument: $kind),*) -> $result {
             // SAFETY: the caller keeps the contract of libc's function, which has this signature.
-            unsafe { super::in_a_run(|| $body).unwrap_or_else(|| original!($name: $signature)($($argument),*)) }
+            unsafe {
+                super::in_a_run(|| $body)
+                    .unwrap_or_else(|| original!($name: unsafe extern "C" fn($($kind),*) -> $result)($($argument),*))
+            }
         }
+        replace!($($rest)*);
+    };
+    (fn $name:ident($($argument:ident: $kind:ty),*; $($more:ident: $other:ty),*) -> $result:ty $body:block $($rest:tt)*) => {
+        #[unsafe(no_mangle)]
+        unsafe extern "C" fn $name($($argument: $kind,)* mut variadic: ...) -> $result {
+            // SAFETY: likewise. On Linux an absent integer comes from a saved register or the caller's stack, and is only passed on.
+            unsafe {
+                $(let $more: $other = variadic.next_arg();)*
+                super::in_a_run(|| $body).unwrap_or_else(|| {
+                    original!($name: unsafe extern "C" fn($($kind,)* ...) -> $result)($($argument,)* $($more),*)
+                })
+            }
+        }
+        replace!($($rest)*);
     };
 }
 
