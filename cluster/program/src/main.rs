@@ -19,6 +19,7 @@ const PURGE_DELAY_MILLIS: c_long = 100;
 const PURGE_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Large values free hundreds of MiB a second, which would take a node above its `memory_limit`. `MIMALLOC_PURGE_DELAY` overrides the delay.
+#[expect(clippy::disallowed_methods, reason = "the allocator serves the whole process, outside any world")]
 fn return_freed_memory_soon() {
     if mimalloc::option_get(mi_option_purge_delay) == PURGE_DELAY_DEFAULT_MILLIS {
         mimalloc::option_set(mi_option_purge_delay, PURGE_DELAY_MILLIS);

@@ -51,6 +51,7 @@ pub struct Connection {
 }
 
 impl Connection {
+    #[expect(clippy::result_large_err, reason = "the error is openraft's")]
     async fn call<T: DeserializeOwned, E: Error + DeserializeOwned>(
         &self,
         kind: u8,

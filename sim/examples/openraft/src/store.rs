@@ -103,6 +103,7 @@ impl Store {
         }
     }
 
+    #[expect(clippy::result_large_err, reason = "the error is openraft's")]
     async fn persist(&self, records: Vec<Record>) -> Stored<()> {
         {
             let mut journal = locked(&self.journal);
