@@ -147,7 +147,8 @@ async fn offer(sender: &Arc<Sender>, peak_per_second: f64) -> Result<Vec<Second>
     let mut offered = 0;
     while let Some(second) = seconds.get_mut(began.elapsed().as_secs() as usize) {
         let now = Instant::now();
-        for _ in offered..(due(now - began) * peak_per_second) as u64 {
+        let arrived = (due(now - began) * peak_per_second) as u64;
+        while offered < arrived {
             let sender = sender.clone();
             running.spawn(async move { (sender.put().await, now.elapsed()) });
             offered += 1;

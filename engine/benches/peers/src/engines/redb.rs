@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use redb::{Database, ReadableDatabase, TableDefinition, TableError};
+use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition, TableError};
 
 use super::{Engine, Failure, Visit};
 use crate::data::{Key, ValueFingerprint};
@@ -83,7 +83,8 @@ impl Engine for Redb {
     }
 
     fn get(&self, key: &Key) -> Result<Option<ValueFingerprint>, Failure> {
-        let value = self.table()?.get(key.as_slice())?;
+        let table = self.table()?;
+        let value = table.get(key.as_slice())?;
         Ok(value.map(|value| ValueFingerprint::of(value.value())))
     }
 
