@@ -1,9 +1,12 @@
 //! Performs what the Raft machine and the jobs have asked for, in the order that Raft requires: send, write, reply, apply.
 //! A reply is sent only once the state that it promises is durable, and an entry is applied only once it is durable locally.
+//! Applied state is persisted later, unless it removes a keyspace.
 
-use stormglass_metadata::Diverged;
+use std::sync::Arc;
+
 use stormglass_metadata::command::Command;
 use stormglass_metadata::compat::decode_entry;
+use stormglass_metadata::{Diverged, Rejection};
 use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::wire::{GroupMessage, StateHash};
 use stormglass_raft::{self as raft, Body, Persist};
@@ -12,6 +15,9 @@ use stormglass_world::{ClusterWorld, Delivery, Lane, Network, Peer, World, probe
 use super::writer::Promised;
 use super::{Participant, Stopped};
 use crate::store::{Identity, StoredHashes, Write};
+
+/// The result of an applied command, with the index and the term of its entry.
+type Applied = ((u64, u64), Result<u64, Rejection>);
 
 impl Participant {
     /// Performs all work that results from the processed events. If `is_due`, applied state is persisted now instead of with the next
@@ -35,10 +41,7 @@ impl Participant {
             self.awaiting_persistence.drain(..).for_each(|done| _ = done.send(()));
         }
         self.requests.propose(&mut self.local);
-        let messages = std::mem::take(&mut self.local.outputs.messages);
-        self.send(messages);
-        self.write_next(is_due)?;
-        self.apply_all()?;
+        self.advance(is_due).await?;
         if self.writer.is_urgent {
             self.write_next(is_due)?;
         }
@@ -48,6 +51,31 @@ impl Participant {
             self.requests.abandon_changes();
         }
         Ok(())
+    }
+
+    /// Sends, writes and applies. The removal of a keyspace is durable before anyone learns of it: a node that restarted without it
+    /// would serve the former keyspace, whose rows it has deleted, and acknowledge writes that vanish.
+    async fn advance(&mut self, is_due: bool) -> Result<(), Stopped> {
+        loop {
+            let messages = std::mem::take(&mut self.local.outputs.messages);
+            self.send(messages);
+            let before = self.local.metadata.keyspaces().clone();
+            self.write_next(is_due)?;
+            let applied = self.apply_all()?;
+            let after = self.local.metadata.keyspaces();
+            let has_removed = !Arc::ptr_eq(&before, after) && after.removed().count() > before.removed().count();
+            if has_removed {
+                self.forks.lineage.fall_behind();
+                self.persist_applied().await?;
+            }
+            for (entry, result) in applied {
+                self.requests.answer_change(entry, result, self.local.now());
+            }
+            // The write that was in flight has ended meanwhile, which may have left more work.
+            if !has_removed {
+                return Ok(());
+            }
+        }
     }
 
     fn send(&self, messages: Vec<raft::Message>) {
@@ -176,7 +204,8 @@ impl Participant {
     }
 
     /// Applies the entries that are committed and locally durable.
-    fn apply_all(&mut self) -> Result<(), Stopped> {
+    fn apply_all(&mut self) -> Result<Vec<Applied>, Stopped> {
+        let mut applied = Vec::new();
         while self.local.applied < self.local.machine.applicable() {
             let index = self.local.applied + 1;
             let entry =
@@ -190,7 +219,7 @@ impl Participant {
                     return Err(Diverged::State { index }.into());
                 }
                 let result = self.local.metadata.apply_entry(index, &proposal);
-                self.requests.answer_change((index, entry.term), result, self.local.now());
+                applied.push(((index, entry.term), result));
                 if proposal.command.changes_cluster() {
                     self.writer.is_urgent = true;
                     self.reload_members();
@@ -201,6 +230,6 @@ impl Participant {
             let is_provisional = self.is_provisional();
             self.forks.applied(&self.local, is_provisional);
         }
-        Ok(())
+        Ok(applied)
     }
 }
