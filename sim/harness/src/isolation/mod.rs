@@ -6,10 +6,11 @@
 //! ```
 //!
 //! A fork needs no entry point in the program, so it also works under `cargo test`. Its hazard is a lock that another thread held at
-//! that moment. So a deadlock counts only if a second child stops at the same poll.
+//! that moment, which nobody releases in the child. So a blocked child is replaced, until [`Retries`] calls it a deadlock.
 
 mod child;
 mod progress;
+mod retries;
 mod watchdog;
 
 use std::io::{self, ErrorKind, Read as _};
@@ -21,16 +22,9 @@ use serde::de::DeserializeOwned;
 
 use self::child::Child;
 pub(crate) use self::progress::{Position, Progress};
+use self::retries::Retries;
 pub(crate) use self::watchdog::Hang;
 use self::watchdog::{PERIOD, Usage, Watchdog};
-
-/// How long the first child may be blocked.
-const SUSPICION: Duration = Duration::from_millis(100);
-
-/// A blocked child gets this part of the time of a busy one.
-const BLOCKED_ONE_IN: u32 = 5;
-
-const ATTEMPTS_MAX: usize = 8;
 
 /// A child that gave no result.
 #[derive(Debug)]
@@ -55,22 +49,16 @@ pub(crate) fn isolated<T: Serialize + DeserializeOwned>(
     work: &dyn Fn(&Progress) -> T,
 ) -> Result<T, Death> {
     let work = |progress: &Progress| serde_json::to_vec(&work(progress)).expect("a result serializes");
-    let mut blocked_at = None;
-    let mut attempts = 0;
+    let mut retries = Retries::new(patience);
     loop {
-        attempts += 1;
-        let is_decisive = blocked_at.is_some() || attempts == ATTEMPTS_MAX;
-        let blocked_max = if is_decisive { SUSPICION.max(patience / BLOCKED_ONE_IN) } else { SUSPICION };
-        let result = attempt(Watchdog::new(patience, blocked_max), &work);
+        let result = attempt(Watchdog::new(patience, retries.blocked_max()), &work);
         let death = match result.unwrap_or_else(|error| panic!("cannot run a process for the simulation: {error}")) {
             Ok(bytes) => return Ok(serde_json::from_slice(&bytes).expect("the child wrote its whole result")),
             Err(death) => death,
         };
-        let polls = death.position.polls;
-        if death.cause != DeathCause::Hung(Hang::Blocked) || blocked_at == Some(polls) || attempts == ATTEMPTS_MAX {
+        if death.cause != DeathCause::Hung(Hang::Blocked) || retries.is_deadlock(&death.position) {
             return Err(death);
         }
-        blocked_at = (polls > 0).then_some(polls);
     }
 }
 

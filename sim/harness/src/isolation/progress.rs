@@ -47,6 +47,8 @@ pub(crate) struct Position {
     pub(crate) polls: u64,
     pub(crate) micros: u64,
     pub(crate) node: Option<NodeId>,
+    /// Only the harness's own code or the panic hook was running.
+    pub(super) is_exempt: bool,
     /// The description of the run's first panic.
     pub(crate) panic: Option<String>,
 }
@@ -114,6 +116,7 @@ impl Progress {
             polls: page.polls.load(Relaxed),
             micros: page.micros.load(Relaxed),
             node: Some(NodeId(page.node.load(Relaxed))).filter(|node| node.0 > 0),
+            is_exempt: page.is_exempt.load(Relaxed),
             panic: (!panic.is_empty()).then(|| String::from_utf8_lossy(&panic).into_owned()),
         }
     }

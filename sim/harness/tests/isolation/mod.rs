@@ -3,6 +3,7 @@
 use std::hint::black_box;
 use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Barrier, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 
@@ -112,4 +113,45 @@ fn a_campaign_goes_on_after_a_death_with_fresh_statics() {
     let failed: u64 = results.causes.iter().map(|cause| cause.runs).sum();
     assert!(results.runs == 8 && (2..8).contains(&failed), "{results:?}");
     assert!(!results.causes.iter().any(|cause| cause.is_nondeterminism), "{results:?}");
+}
+
+/// Takes a lock that it shares with the other threads of the test program, as printing a backtrace does.
+#[derive(Default)]
+struct Sharing;
+
+static SHARED: Mutex<()> = Mutex::new(());
+
+impl System for Sharing {
+    type Node = ();
+    const NODES: RangeInclusive<u16> = 1..=1;
+
+    async fn start(&self, _: Host) -> Result<(), Error> {
+        drop(SHARED.lock().expect("nobody panics with it"));
+        Ok(())
+    }
+}
+
+impl Workload<Self> for Sharing {
+    const MODEL: Model = Model::Register;
+    const LINEARIZABLE: bool = false;
+
+    async fn invoke(&self, (): &(), operation: Operation) -> Result<Reply, Error> {
+        Ok(if operation.request == Request::Read { Reply::Value(None) } else { Reply::Done })
+    }
+}
+
+#[test]
+fn a_lock_that_another_thread_holds_during_two_forks_is_no_deadlock() {
+    let scenario = Simulation::<Sharing>::parse("workload: { duration: 200ms }").expect("it is valid");
+    let is_held = Barrier::new(2);
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            let _guard = SHARED.lock().expect("nobody panics with it");
+            is_held.wait();
+            std::thread::sleep(Duration::from_millis(600));
+        });
+        is_held.wait();
+        let run = Simulation::<Sharing>::run(&scenario);
+        assert!(run.facts().anomalies.is_empty(), "{:?}", run.facts().anomalies);
+    });
 }
