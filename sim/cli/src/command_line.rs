@@ -80,3 +80,26 @@ pub(crate) enum Command {
     #[command(hide = true)]
     Worker,
 }
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    use super::*;
+
+    fn assert_remarks_are_comments(command: &clap::Command) {
+        let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        for example in help.lines().filter_map(|line| line.strip_prefix("  storm ")) {
+            let arguments = example.split_once('#').map_or(example, |(arguments, _)| arguments);
+            assert!(!arguments.trim_end().contains("  "), "put `#` before the remark in `storm {example}`");
+        }
+        for subcommand in command.get_subcommands() {
+            assert_remarks_are_comments(subcommand);
+        }
+    }
+
+    #[test]
+    fn a_pasted_example_does_not_pass_its_remark_as_arguments() {
+        assert_remarks_are_comments(&Arguments::command());
+    }
+}

@@ -24,8 +24,8 @@ const LINE_BYTES_MAX: u64 = 64 * 1024;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
-    storm diff scenarios/standard.yaml --seed-b 2        one scenario, its own seed and seed 2\n  \
-    storm diff before.yaml after.yaml --seed 7           two scenarios, one seed\n  \
+    storm diff scenarios/standard.yaml --seed-b 2  # its own seed, and seed 2\n  \
+    storm diff before.yaml after.yaml --seed 7     # two scenarios, one seed\n  \
     storm run x.yaml --trace > a.txt; storm diff a.txt b.txt\n\n\
     A file that ends in .yaml is a scenario. Any other file is a trace printed by `storm run --trace`; lines that are not \
     events are ignored. Exit code 0: the runs are identical; 1: they diverge.")]

@@ -32,11 +32,11 @@ const REASONS: &str = "sim/coverage.yaml";
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
-    storm coverage                one seed of every test; takes several minutes\n  \
-    storm coverage --seeds 1..10  miss fewer functions by chance\n  \
-    storm coverage --time 5m      start no runs after five minutes\n  \
-    storm coverage --again        re-evaluate after editing sim/coverage.yaml\n  \
-    storm coverage --check        for CI\n\n\
+    storm coverage                # one seed of every test; several minutes\n  \
+    storm coverage --seeds 1..10  # miss fewer functions by chance\n  \
+    storm coverage --time 5m      # start no runs after five minutes\n  \
+    storm coverage --again        # re-evaluate after editing sim/coverage.yaml\n  \
+    storm coverage --check        # for CI\n\n\
     Requires llvm-profdata and llvm-cov: rustup component add llvm-tools.\n\n\
     The campaign runs the scenario library, generated scenarios, crash states, transactions and Raft executions. Each \
     uncovered function needs a workload, fault or option that reaches it, or, if it is production-only or unreachable, an \

@@ -49,8 +49,8 @@ const USUAL_PORT: u16 = 8000;
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("results").args(["seeds", "plugin"])))]
 #[command(after_help = "Examples:\n  \
-    storm dynamodb --seed 7                    serve on 127.0.0.1:8000\n  \
-    storm dynamodb --seeds 1..50 -- pytest     run the tests for each seed\n  \
+    storm dynamodb --seed 7                    # serve on 127.0.0.1:8000\n  \
+    storm dynamodb --seeds 1..50 -- pytest     # run the tests for each seed\n  \
     storm dynamodb --seed 7 --faults stale-read@GetItem.3 -- pytest\n\n\
     The command finds the endpoint in AWS_ENDPOINT_URL_DYNAMODB, with dummy credentials, and starts with no tables. \
     Exit code 0: it passed for every seed; 1: it failed for one, or no fault struck; 4: interrupted before any failure.")]

@@ -65,11 +65,11 @@ const RESULTS: &str = "results.jsonl";
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("swarm").args(["generated", "draw"]).multiple(true))]
 #[command(after_help = "Examples:
-  storm museum --draw 7:100 --list  100 mechanical mutants, with their code
-  storm museum --draw 7:100         the share of them that `storm fuzz swarm` finds
-  storm museum --check              does every hand-written mutant still apply?
-  storm museum --only 'canary*'     one that must be found
-  storm museum --runs 1 --time 1m   a short search for each
+  storm museum --draw 7:100 --list  # 100 mechanical mutants, with their code
+  storm museum --draw 7:100         # the share that generated scenarios find
+  storm museum --check              # do the hand-written mutants still apply?
+  storm museum --only 'canary*'     # one that must be found
+  storm museum --runs 1 --time 1m   # a short search for each
   storm museum --generated --time 30s --sample 40
 
 Repeat a command to resume it. A mutant counts as found when most searches find it. Exit code 1: fewer were found than --at-least \
