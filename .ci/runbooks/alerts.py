@@ -110,11 +110,21 @@ def alert_on_stuck_transactions(cluster: Cluster) -> None:
         result = cluster.attempt(f"put key{random.randrange(16)} value --keyspace bank")
         assert result.code in (0, 3, 4), result.text
 
-    with repeating(lambda: transfer(n1, 1000), 4), repeating(put, 4):
-        prometheus.check_silence(minutes=16)
+    def strands_a_transaction() -> bool:
+        """A transaction that has no intent yet times out, and leaves no record. Then nothing is stuck."""
+        cluster.wait_until_well()
+        time.sleep(2)
         with paused(n2, n3):
+            time.sleep(15)
+            if buckets.metric(n1, "transactions_open") == 0:
+                return False
             prometheus.wait_for("FeedBehind", "TransactionStuck")
             assert "n2" in cluster.refused("health").text
+            return True
+
+    with repeating(lambda: transfer(n1, 1000), 4), repeating(put, 4):
+        prometheus.check_silence(minutes=16)
+        assert any(strands_a_transaction() for _ in range(8)), "no transaction stayed open without a quorum"
     prometheus.wait_for_silence()
     wait_until("all are finished", lambda: buckets.metric(n1, "transactions_open") == 0)
 
