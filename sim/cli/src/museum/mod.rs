@@ -185,12 +185,14 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
         std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from).join("museum")
     });
     let results = Results::read(&folder.join(RESULTS), &out.join(RESULTS))?;
+    let replacements = replay::read(&folder, &out)?;
     if arguments.readme {
         let scores = generated::read(&[&folder.join(generated::FILE), &out.join(generated::FILE)])?;
         let path = folder.join("RESULTS.md");
         let page = std::fs::read_to_string(&path).map_err(failed_at(&path))?;
         write(&path, &readme::updated(&page, &mutants, &results, &scores))?;
         write(&folder.join(generated::FILE), &journal::lines(scores.values()))?;
+        write(&folder.join(replay::FILE), &journal::lines(replacements.values()))?;
         write(&folder.join(RESULTS), &results.to_lines())?;
         return Ok(ExitCode::SUCCESS);
     }
@@ -227,7 +229,7 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
     // An interrupted run should have covered the mutants without a record.
     mutants.sort_by_key(|mutant| results.of(&mutant.name).is_some());
     if arguments.replay {
-        replay::run(arguments, &mutants, &programs, &results, is_json)
+        replay::run(arguments, &mutants, &programs, &results, &replacements, is_json)
     } else if arguments.generated || !arguments.draw.is_empty() {
         generated::run(arguments, &mutants, &programs, is_json)
     } else {
