@@ -15,6 +15,9 @@
 - reason: "production only: parses node.yaml and human-readable sizes before a node starts"
   code:
     - cluster/node/src/config.rs
+    - cluster/node/src/config/compaction.rs
+    - cluster/node/src/config/raw.rs
+    - cluster/node/src/config/security.rs
 
 - reason: "production only: `stormglass inspect` prints the contents of files"
   code:
@@ -26,19 +29,19 @@
   code:
     - cluster/node/src/embedded.rs
     - cluster/node/src/backup.rs backup
-    - cluster/node/src/backup.rs backup_with_metadata
-    - cluster/node/src/backup.rs open
     - cluster/node/src/backup.rs remove
+    - cluster/node/src/backup/store.rs backup*
+    - cluster/node/src/backup/store.rs open
+    - cluster/node/src/backup/store.rs remove
 
 - reason: "production only: `stormglass cluster` previews a rebalance from a node's metadata"
   code:
     - cluster/metadata/src/machine/rebalance.rs Metadata::planned
-    - cluster/metadata/src/machine/rebalance.rs Metadata::told
 
-- reason: "production only: migrates data from static membership, which only earlier versions wrote"
+- reason: "production only: the text of cluster version 1, which only 0.1.1 wrote, and of oversized rejections; tests pin each variant"
   code:
-    - cluster/node/src/startup/ownership.rs misplaced
-    - cluster/node/src/node/bootstrap.rs of_fixed_members
+    - cluster/metadata/src/machine/stored_text.rs refused
+    - cluster/metadata/src/machine/stored_text.rs done
 
 - reason: "production only: blocking wrappers; runs call the asynchronous API directly"
   code:
