@@ -59,6 +59,8 @@ pub(super) fn build(root: &Path, folder: &Path, is_quiet: bool) -> Result<PathBu
         cargo.arg("--quiet");
     }
     cargo.current_dir(root).env("CARGO_TARGET_DIR", &target).env("RUSTC_WORKSPACE_WRAPPER", wrapper);
+    // An instrumented build script would leave its counters in the source tree.
+    cargo.env("LLVM_PROFILE_FILE", "/dev/null");
     let ended = cargo.stdin(Stdio::null()).stdout(Stdio::null()).status();
     let ended = ended.map_err(|error| Failed::environment(format!("cargo: {error}")))?;
     if ended.success() {
