@@ -1,0 +1,1 @@
+../../cas-promise-across-epochs.yaml

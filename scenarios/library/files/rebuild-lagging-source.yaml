@@ -1,0 +1,1 @@
+../../rebuild-lagging-source.yaml

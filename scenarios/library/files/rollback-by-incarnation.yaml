@@ -1,0 +1,1 @@
+../../rollback-by-incarnation.yaml
