@@ -10,5 +10,5 @@ campaign: storm crashes
 edits:
   - item: Writer::finish
     replace: |-
-      self.file.sync().await?;
+      self.sync().await?;
     with: ""

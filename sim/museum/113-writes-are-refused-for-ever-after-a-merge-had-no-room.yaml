@@ -18,3 +18,7 @@ edits:
     replace: |-
       core.set_out_of_space(None);
     with: ""
+  - item: next
+    replace: |-
+      core.set_out_of_space(None);
+    with: ""

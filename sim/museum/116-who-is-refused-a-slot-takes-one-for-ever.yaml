@@ -6,7 +6,7 @@ mechanism: >-
   A request that finds all slots taken is rejected but stays counted. After as many rejections as there are slots,
   the idle node rejects every request as overloaded until it restarts.
 check: an overloaded node recovers when the load ends
-campaign: not known
+campaign: storm fuzz swarm
 edits:
   - item: Slots::take_if_free
     replace: |-

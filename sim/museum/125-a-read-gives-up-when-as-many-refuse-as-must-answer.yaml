@@ -5,7 +5,7 @@ mechanism: >-
   default level with three or five replicas these coincide. At `one` the first rejection fails the read, so one replica
   with a corrupt block or an exhausted memory budget fails reads that any of the three could serve.
 check: a read succeeds while enough replicas for its consistency level can respond
-campaign: storm fuzz
+campaign: storm fuzz scenarios/disk-read-error-at-one.yaml
 edits:
   - item: ReadOperation::in_vain
     replace: |-

@@ -5,13 +5,16 @@ mechanism: >-
   node drops it as a duplicate, and the client accepts the late first response: an unexecuted write is acknowledged, or
   a read returns another key's value. If no response is outstanding, that node ignores the client from then on.
 check: an acknowledged write is there; a client gets through once the faults are over
-campaign: storm fuzz
+campaign: storm fuzz swarm
 edits:
-  - item: Requester::execute
+  - item: Direct::execute
     replace: |-
-      self.exchange(R::KIND, request.into(), timeout).await.and_then(R::from_reply)
+      self.last_number += 1;
     with: |-
-      let reported = self.exchange(R::KIND, request.into(), timeout).await.and_then(R::from_reply);
-      let is_own_timeout = |error: &Error| error.code == ErrorCode::Timeout && reported.report.is_none();
-      self.last_request -= u64::from(reported.result.as_ref().is_err_and(is_own_timeout));
-      reported
+      self.last_number = self.last_number.max(1);
+  - item: Direct::execute
+    replace: |-
+      *agreement = Agreement::of_reply(&header, &reply);
+    with: |-
+      *agreement = Agreement::of_reply(&header, &reply);
+      self.last_number += 1;

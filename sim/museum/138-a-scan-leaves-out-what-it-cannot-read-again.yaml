@@ -5,7 +5,7 @@ mechanism: >-
   page as complete. An export or sum then silently lacks acknowledged rows. Needs a missed or in-flight write, and a
   replica that is slow, full or partitioned between the page and the re-read.
 check: a scan returns every acknowledged write, or fails
-campaign: storm fuzz
+campaign: storm fuzz scenarios/scan-failed-reread.yaml
 edits:
   - item: Coordinator::read_again
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   A node that lost its disk immediately responds that it has no rows, and counts towards a quorum.
 check: lost writes; stale reads
-campaign: storm run over the library
+campaign: storm fuzz scenarios/rebuild-accept-loss.yaml
 edits:
   - item: Placement::configuration
     replace: |-

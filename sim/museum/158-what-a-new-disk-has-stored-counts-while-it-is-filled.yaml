@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   A write counts a disk that does not yet count for reads, and is acknowledged with only one readable replica.
 check: lost writes; stale reads
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/rebuild-accept-loss.yaml
 edits:
   - item: Configuration::by_nodes
     replace: |-

@@ -6,7 +6,7 @@ mechanism: >-
   A data directory restored from a copy serves its stale data, and forms a quorum with a replica that missed later
   writes.
 check: lost writes; stale reads
-campaign: storm run over the library
+campaign: storm fuzz scenarios/rollback-by-incarnation.yaml
 edits:
   - item: Started::is_later
     replace: |-

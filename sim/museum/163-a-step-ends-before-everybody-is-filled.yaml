@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   Ownership changes as soon as the first target has its data.
 check: lost writes; stale reads
-campaign: storm run over the library
+campaign: storm fuzz scenarios/rebalance-lossy-links.yaml
 edits:
   - item: Metadata::end_step_when_filled
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   An old disk copy is rebuilt with newer rows from other replicas. It keeps and resurrects rows whose tombstones have
   been purged.
 check: resurrections
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/rollback-deleted-siblings.yaml
 edits:
   - item: Replica::take_page
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   A request is rejected as soon as one replica is down, even if the others suffice.
 check: refused only if need be
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/hints-node-marked-down.yaml
 edits:
   - item: in_vain
     replace: |-

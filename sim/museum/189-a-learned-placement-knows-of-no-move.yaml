@@ -6,7 +6,7 @@ mechanism: >-
   for the whole epoch. It acknowledges writes that only the old owners have, which are lost when they drop the
   partition. If it is the move's target, it never starts streaming, and the move never ends.
 check: lost writes, endless move
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/rebalance-source-down.yaml
 edits:
   - item: arrangement_of
     replace: |-

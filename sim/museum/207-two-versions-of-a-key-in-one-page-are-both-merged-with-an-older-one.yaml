@@ -5,7 +5,7 @@ mechanism: >-
   A page of rows is merged with the stored rows and written as one batch. Of two versions of a key, the last in the page
   wins regardless of age, and indexes keep the other's entries.
 check: comes to rest
-campaign: storm fuzz scenarios/documents-index-under-faults.yaml
+campaign: storm fuzz scenarios/hints-full-disk.yaml
 edits:
   - item: Replica::take
     replace: |-

@@ -6,7 +6,7 @@ mechanism: >-
   The row cached from a node's last proposal is reused in the next epoch. The old timestamp with the new epoch exceeds
   every ballot of the old epoch, so replicas accept it over a value that another node has had chosen since.
 check: linearizable
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/cas-promise-across-epochs.yaml
 blind: true
 edits:
   - item: Last::take

@@ -5,7 +5,7 @@ mechanism: >-
   One finished target is enough. The others serve partitions that they have only partly streamed, and the old replicas
   delete their rows.
 check: comes to rest
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/rebalance-lossy-links.yaml
 edits:
   - item: Metadata::end_step_when_filled
     replace: |-

@@ -4,7 +4,7 @@ mechanism: >-
   Before a node joins or rejoins, its placement has no owners. It looks itself up in the key's replica set, which must
   not be empty.
 check: no panic
-campaign: the library
+campaign: storm fuzz scenarios/metadata-new-disk-readmission.yaml
 edits:
   - item: Replica::admit
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   A new member counts as rebuilt when it and its sources form a majority. It must instead read enough sources that one
   of them has each write.
 check: lost_writes; stale reads
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/rebuild-lagging-source.yaml
 blind: true
 edits:
   - item: Configuration::is_filled

@@ -3,7 +3,7 @@ origin: a Stormglass bug in 0.1.2
 mechanism: >-
   After accept-loss for a keyspace with one replica, the new disk also serves the other keyspaces, without their rows.
 check: stale reads; linearizable
-campaign: storm fuzz swarm
+campaign: storm fuzz scenarios/rebuild-accept-loss.yaml
 edits:
   - item: Metadata::accept_loss
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   accepts it. If the metadata leader has changed meanwhile, Raft does not detect the rollback either. The copy counts in
   quorums without the writes that the disk acknowledged since.
 check: stale reads and durability
-campaign: ""
+campaign: storm fuzz scenarios/rollback-by-incarnation.yaml
 blind: true
 edits:
   - item: Started::is_later
