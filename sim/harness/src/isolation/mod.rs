@@ -6,7 +6,7 @@
 //! ```
 //!
 //! A fork needs no entry point in the program, so it also works under `cargo test`. Its hazard is a lock that another thread held at
-//! that moment, which nobody releases in the child. So a blocked child is replaced, until [`Retries`] calls it a deadlock.
+//! that moment, which stays locked in the child. So a blocked child is replaced, until [`Retries`] calls it a deadlock.
 
 mod child;
 mod progress;

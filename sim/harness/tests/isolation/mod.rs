@@ -126,7 +126,7 @@ impl System for Sharing {
     const NODES: RangeInclusive<u16> = 1..=1;
 
     async fn start(&self, _: Host) -> Result<(), Error> {
-        drop(SHARED.lock().expect("nobody panics with it"));
+        drop(SHARED.lock().expect("the lock is not poisoned"));
         Ok(())
     }
 }
@@ -146,7 +146,7 @@ fn a_lock_that_another_thread_holds_during_two_forks_is_no_deadlock() {
     let is_held = Barrier::new(2);
     std::thread::scope(|scope| {
         scope.spawn(|| {
-            let _guard = SHARED.lock().expect("nobody panics with it");
+            let _guard = SHARED.lock().expect("the lock is not poisoned");
             is_held.wait();
             std::thread::sleep(Duration::from_millis(600));
         });
