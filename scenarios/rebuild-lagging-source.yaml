@@ -1,6 +1,6 @@
 name: a new disk is not rebuilt from a lagging replica alone
 about: >-
-  n3 misses writes that n1 and n2 acknowledge, and neither hints nor repair reach it. Then n1 loses its disk, and for a
+  n3 misses writes that n1 and n2 acknowledge, and its hints are dropped. Then n1 loses its disk, and for a
   while can stream only from n3. One source of two does not intersect every majority, so n1 must not serve yet: together
   with n3 it would form a quorum without those writes. Cassandra bootstrapped from one replica until CASSANDRA-2434.
 seed: 1
