@@ -52,13 +52,14 @@ def platform_tag(program: Path) -> str:
     return f"manylinux_2_{max([17, *map(int, needed)])}_{platform.machine()}"
 
 
-def wheel(program: Path, version: str, stage: Path, out: Path) -> Path:
+def wheel(program: Path, version: str, licences: list[Path], stage: Path, out: Path) -> Path:
     shutil.copytree(HERE / "python" / PACKAGE, stage / PACKAGE, ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copy(program, stage / PACKAGE / "storm")
     tag = f"py3-none-{platform_tag(program)}"
     info = stage / f"{PACKAGE}-{version}.dist-info"
     info.mkdir()
-    shutil.copy(LICENCE, info)
+    for licence in licences:
+        shutil.copy(licence, info)
     (info / "METADATA").write_bytes(METADATA.format(version=version).encode() + MANUAL.read_bytes())
     (info / "WHEEL").write_text(f"Wheel-Version: 1.0\nGenerator: stormglass\nRoot-Is-Purelib: false\nTag: {tag}\n")
     (info / "entry_points.txt").write_text(ENTRY_POINTS)
@@ -66,10 +67,11 @@ def wheel(program: Path, version: str, stage: Path, out: Path) -> Path:
     return out / f"{PACKAGE}-{version}-{tag}.whl"
 
 
-def npm(program: Path, version: str, stage: Path, out: Path) -> Path:
+def npm(program: Path, version: str, licences: list[Path], stage: Path, out: Path) -> Path:
     shutil.copytree(HERE / "node/src", stage / "src")
     shutil.copy(program, stage / "storm")
-    shutil.copy(LICENCE, stage)
+    for licence in licences:
+        shutil.copy(licence, stage)
     shutil.copy(MANUAL, stage / "README.md")
     manifest = json.loads((HERE / "node/package.json").read_text())
     del manifest["devDependencies"], manifest["scripts"]
@@ -85,7 +87,11 @@ def main() -> None:
     parser.add_argument("program", type=Path, help="`storm`, built for this machine")
     parser.add_argument("out", type=Path, help="the directory for the packages")
     parser.add_argument("--only", choices=builders, help="build one of the two")
+    parser.add_argument(
+        "--notices", type=Path, help="the output of `.ci/notices.py sim`, for packages that you pass on"
+    )
     arguments = parser.parse_args()
+    licences = [LICENCE, arguments.notices] if arguments.notices else [LICENCE]
     if sys.platform != "linux" or platform.machine() not in NPM_CPUS:
         parser.error(f"the packages are built on Linux, for {' or '.join(NPM_CPUS)}")
     try:
@@ -97,7 +103,7 @@ def main() -> None:
             stripped = Path(folder, "storm")
             output("strip", "-o", stripped, arguments.program)
             for name in [arguments.only] if arguments.only else builders:
-                print(builders[name](stripped, version[1], Path(folder, name), arguments.out.resolve()))
+                print(builders[name](stripped, version[1], licences, Path(folder, name), arguments.out.resolve()))
     except (OSError, subprocess.CalledProcessError) as error:
         parser.exit(3, f"{parser.prog}: {error}\n")
 
