@@ -230,6 +230,52 @@ def bucket_restore_warns_of_a_newer_incomplete_backup(cluster: Cluster) -> None:
 
 
 @runbook("Failing backups")
+def bucket_restore_can_leave_out_a_damaged_part(cluster: Cluster) -> None:
+    store = Seaweed(cluster)
+    nodes = form(cluster, store)
+    cluster.run("keyspace create users")
+    cluster.run("put name Ada --keyspace users --consistency all")
+    wait_for_backup(store, 3)
+    for node in nodes:
+        node.stop()
+        del node.settings["backup_store"]
+    cluster.start(*nodes)
+    cluster.wait_until_well()
+    assert all(store.request("PUT", name, "damaged") for name in store.names(f"chunks/{cluster.identity()}/n1"))
+
+    restore = ["cluster", "restore", "--into", nodes[0].address, "--backups", store.url, "--keyspace=users", "--as=old"]
+    refused = cluster.execute([cluster.program, *restore])
+    assert refused.code == 1 and "--allow-incomplete" in refused.text, refused.text
+    assert "leaving out the part of n1" in cluster.local(*restore, "--allow-incomplete").text
+    assert "Ada" in cluster.run("get name --keyspace old").text
+
+
+@runbook("Failing backups")
+def bucket_keeps_the_last_backup_before_two_disks_were_lost(cluster: Cluster) -> None:
+    store = Seaweed(cluster)
+    nodes = form(cluster, store, count=5)
+    wait_for_backup(store, 5)
+    for node in nodes[3:]:
+        node.lose_disk()
+    cluster.start(*nodes[3:])
+    wait_until("degraded backups are pruned", lambda: degraded_after_a_gap(store))
+    assert "DEGRADED" in cluster.run("cluster backup").text
+
+    (cluster.folder / "spare.yaml").write_text(f"node: n1\ndata: spare\nlisten: {nodes[0].address}\n")
+    for node in nodes:
+        node.kill()
+    assert "DEGRADED" in cluster.local("backups", store.url, "--verify").text
+    restored = cluster.local("cluster", "restore", "spare.yaml", "--backups", store.url).text
+    assert f"`--backup {store.complete()[0]['number']}`" in restored, restored
+
+
+def degraded_after_a_gap(store: Seaweed) -> bool:
+    time.sleep(1)
+    oldest, *others = store.complete()
+    return not oldest["degraded"] and others[0]["degraded"] and others[0]["number"] > oldest["number"] + KEEP
+
+
+@runbook("Failing backups")
 def bucket_loses_the_parts_of_a_removed_node(cluster: Cluster) -> None:
     store = Seaweed(cluster)
     nodes = form(cluster, store, count=4)

@@ -6,7 +6,8 @@
 //!   parts/CLUSTER/NUMBER-ID-NODE-NODES-CHECKSUM.done    empty; written once every chunk is verified
 //! ```
 //!
-//! A backup is complete when NODES parts are done. A restored cluster has a new id, so it never touches the backups that it came from.
+//! A backup is complete when NODES parts are done. The marker of a degraded backup ends in `.degraded` instead.
+//! A restored cluster has a new id, so it never touches the backups that it came from.
 //! Objects with other names are ignored.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +31,7 @@ pub struct Part {
     /// Of its index.
     pub(crate) checksum: String,
     pub(crate) is_done: bool,
+    pub(crate) is_degraded: bool,
 }
 
 impl Part {
@@ -43,7 +45,16 @@ impl Part {
     }
 
     pub(crate) fn marker_name(&self) -> String {
-        format!("{}.done", self.stem())
+        format!("{}.{}", self.stem(), if self.is_degraded { "degraded" } else { "done" })
+    }
+
+    /// Two attempts at an upload can leave a part with both kinds of marker.
+    pub(crate) fn possible_markers(&self) -> Vec<String> {
+        let mut names = vec![self.marker_name()];
+        if self.is_degraded {
+            names.push(Self { is_degraded: false, ..self.clone() }.marker_name());
+        }
+        names
     }
 
     pub(crate) fn chunk_prefix(&self) -> String {
@@ -63,6 +74,7 @@ impl Part {
         let stem = name.strip_suffix(".json")?;
         let fields: Vec<&str> = stem.split(['/', '-']).collect();
         let [_, cluster, number, id, node, nodes, checksum] = fields[..] else { return None };
+        let is_degraded = names.contains(&format!("{stem}.degraded"));
         let part = Self {
             cluster: u64::from_str_radix(cluster, 16).ok()?,
             number: number.parse().ok()?,
@@ -70,7 +82,8 @@ impl Part {
             node: node.parse().ok()?,
             nodes: nodes.parse().ok()?,
             checksum: checksum.to_string(),
-            is_done: names.contains(&format!("{stem}.done")),
+            is_done: is_degraded || names.contains(&format!("{stem}.done")),
+            is_degraded,
         };
         (part.nodes > 0 && part.stem() == stem).then_some(part)
     }
@@ -96,6 +109,11 @@ impl StoredBackup {
     /// Whether every node has uploaded its part.
     pub fn is_complete(&self) -> bool {
         self.parts.len() == self.nodes
+    }
+
+    /// Whether most replicas of some partition were left out, or had lost their disks.
+    pub fn is_degraded(&self) -> bool {
+        self.parts.values().any(|part| part.is_degraded)
     }
 }
 

@@ -1,8 +1,9 @@
 //! Removes the backups before the oldest kept one from the store: markers, then chunks, then indexes.
+//! The newest complete backup that is not degraded stays, even if it is older. So do later parts that may still complete its successor.
 //!
 //! A part stops counting before it loses a chunk, and its index reminds the next attempt of an interrupted one. No lock is needed:
 //!
-//! - A chunk goes only if no remaining index names it, and its origin is before the oldest remaining part.
+//! - A chunk goes only if no remaining index names it, and its origin is before the oldest kept backup.
 //! - An upload names new chunks after its own backup. It reuses only those of its node's last finished part or a later one, which remain.
 //!   So a removed name is not used again, and a delete that arrives late does no harm.
 //! - A member prunes only its own parts, and those of former members. A node that returns has a new disk, and reuses nothing.
@@ -21,23 +22,36 @@ use crate::store::{CONCURRENCY, Store};
 pub(crate) async fn prune(store: &dyn Store, catalog: &Catalog, node: NodeId, keep: usize) -> Result<(), Error> {
     let complete = catalog.complete();
     let Some(oldest) = complete.get(complete.len().saturating_sub(keep)) else { return Ok(()) };
+    let sound = complete.iter().rfind(|backup| !backup.is_degraded()).map(|backup| backup.number);
     let last_done = catalog.last_done(node).map_or(0, |part| part.number);
-    remove_before(store, catalog, node, oldest.number.min(last_done)).await?;
+    remove_before(store, catalog, node, oldest.number.min(last_done), sound).await?;
 
     let Some(own) = oldest.parts.get(&node) else { return Ok(()) };
-    let older = catalog.parts.iter().filter(|part| part.number < oldest.number);
+    let older = catalog.parts.iter().filter(|part| is_expired(part, oldest.number, sound));
     let absent: BTreeSet<NodeId> =
         older.map(|part| part.node).filter(|node| !oldest.parts.contains_key(node)).collect();
     if !absent.is_empty() {
         for former in absent.difference(&Index::read(store, own).await?.excluded) {
-            remove_before(store, catalog, *former, oldest.number).await?;
+            remove_before(store, catalog, *former, oldest.number, sound).await?;
         }
     }
     Ok(())
 }
 
-async fn remove_before(store: &dyn Store, catalog: &Catalog, node: NodeId, horizon: u32) -> Result<(), Error> {
-    let (expired, kept): (Vec<&Part>, Vec<&Part>) = catalog.parts_of(node).partition(|part| part.number < horizon);
+/// `sound` is the number of the newest complete backup that is not degraded.
+fn is_expired(part: &Part, horizon: u32, sound: Option<u32>) -> bool {
+    part.number < horizon && (part.is_degraded || sound.is_none_or(|sound| part.number < sound))
+}
+
+async fn remove_before(
+    store: &dyn Store,
+    catalog: &Catalog,
+    node: NodeId,
+    horizon: u32,
+    sound: Option<u32>,
+) -> Result<(), Error> {
+    let (expired, kept): (Vec<&Part>, Vec<&Part>) =
+        catalog.parts_of(node).partition(|part| is_expired(part, horizon, sound));
     let Some(first) = expired.first() else { return Ok(()) };
     let listed = store.list(&first.chunk_prefix()).await?.into_iter().map(|object| object.name);
     let mut unused: BTreeSet<String> =
@@ -48,12 +62,11 @@ async fn remove_before(store: &dyn Store, catalog: &Catalog, node: NodeId, horiz
         }
     }
     let chunks = unused.len();
-    delete(store, expired.iter().map(|part| part.marker_name()).collect()).await?;
+    delete(store, expired.iter().flat_map(|part| part.possible_markers()).collect()).await?;
     delete(store, unused.into_iter().collect()).await?;
     delete(store, expired.iter().map(|part| part.index_name()).collect()).await?;
-    tracing::info!(
-        "the parts of {node} before backup {horizon} are removed from the backup store, with {chunks} chunks"
-    );
+    let numbers = expired.iter().map(|part| part.number.to_string()).collect::<Vec<_>>().join(", ");
+    tracing::info!("the part of {node} in backup {numbers} is removed from the backup store, with {chunks} chunks");
     Ok(())
 }
 

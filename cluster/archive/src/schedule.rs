@@ -17,6 +17,7 @@ use stormglass_node::outcome::Failure;
 use stormglass_world::any::{AnyClusterWorld, BoxFuture};
 use stormglass_world::{Clock, NodeId, World};
 
+use crate::coverage::is_degraded;
 use crate::error::Error;
 use crate::folder;
 
@@ -66,6 +67,9 @@ pub(crate) async fn back_up_if_due(
         return Err(Error::Cluster(format!("backup {number} is incomplete: {reason}")));
     }
     tracing::info!("scheduled backup {number} is complete");
+    if is_degraded(&made.manifest, &group.placement()) {
+        tracing::warn!("backup {number} is degraded: most replicas of some partitions are down or being rebuilt");
+    }
     if !without.is_empty() {
         made.manifest.coverage.iter().for_each(|coverage| tracing::warn!("backup {number}: {coverage}"));
     }

@@ -75,9 +75,19 @@ impl Upload<'_> {
         };
         let content = Bytes::from(serde_json::to_vec(&index).expect("an index has no maps"));
         let nodes = manifest.nodes.len();
-        let part = Part { cluster, number, id, node: self.node, nodes, checksum: checksum(&content), is_done: false };
+        let part = Part {
+            cluster,
+            number,
+            id,
+            node: self.node,
+            nodes,
+            checksum: checksum(&content),
+            is_done: false,
+            is_degraded: backup.state.is_degraded(),
+        };
+        let is_listed = catalog.parts.iter().any(|listed| listed.index_name() == part.index_name());
         tracing::info!("uploading this node's part of backup {number}");
-        put_checked(self.store, &part.index_name(), content, catalog.parts.contains(&part)).await?;
+        put_checked(self.store, &part.index_name(), content, is_listed).await?;
         let sent = self.send_chunks(&part, &index).await?;
         self.store.put(&part.marker_name(), Bytes::new()).await?;
         self.verified.clear();

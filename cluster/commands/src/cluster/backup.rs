@@ -15,6 +15,7 @@ use engine::world::World;
 use engine::world::real::RealWorld;
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
+use stormglass_archive::is_degraded;
 use stormglass_node::backup::Manifest;
 use stormglass_node::client::{ClusterBackup, back_up_cluster};
 use stormglass_node::config::{NodeConfig, ServeConfig};
@@ -30,6 +31,9 @@ use crate::error::{Failed, checked};
 use crate::files::{Owners, keep_private};
 use crate::output::{print, say};
 use crate::storage::backup::{defect_of, restore_directory};
+
+pub(super) const DEGRADED: &str =
+    "DEGRADED: it lacks most replicas of some partitions, and may lack acknowledged writes";
 
 pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCode, Failed> {
     let BackupCluster { without, asked } = backup;
@@ -76,8 +80,13 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
     } else {
         show(&made)
     }
-    let Some(defect) = made.manifest.defect() else { return Ok(ExitCode::SUCCESS) };
     let number = made.manifest.number;
+    let Some(defect) = made.manifest.defect() else {
+        if metadata.placement().is_some_and(|placement| is_degraded(&made.manifest, &placement)) {
+            say(&format!("warning: backup {number} is {DEGRADED}"));
+        }
+        return Ok(ExitCode::SUCCESS);
+    };
     say(&format!("stormglass: backup {number} is INCOMPLETE: {defect}"));
     for (node, BackupState { folder, .. }) in made.nodes.iter().filter(|(node, _)| made.legacy.contains(node)) {
         say(&format!(

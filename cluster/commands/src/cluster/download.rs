@@ -10,7 +10,7 @@ use stormglass_node::outcome::ErrorCode;
 use stormglass_world::AnyWorld;
 
 use super::arguments::RestoreCluster;
-use super::backup::require_empty;
+use super::backup::{DEGRADED, require_empty};
 use super::restore::Scratch;
 use crate::arguments::load_serve_config;
 use crate::bucket::Bucket;
@@ -54,12 +54,13 @@ pub(super) async fn download(url: &str, arguments: &RestoreCluster, scratch: &Pa
         .map_err(|error| Failed::environment(format!("cannot download into `{}`: {error}", parent.display())))?;
     let world = AnyWorld::new(RealWorld::new());
     for (node, part) in parts.iter().filter(|(node, _)| files.is_empty() || files.contains_key(node)) {
+        let folder = scratch.path.join(node.to_string());
         let downloading = async {
             let taken = time_text(Index::read(&bucket, part).await?.created_micros);
             say(&format!(
                 "stormglass: downloading backup {number} of {node}, cluster {cluster:016x}, taken at {taken}"
             ));
-            stormglass_archive::download(&world, &bucket, part, &scratch.path.join(node.to_string())).await
+            stormglass_archive::download(&world, &bucket, part, &folder).await
         };
         match downloading.await {
             Err(Error::Damaged { .. }) if is_pruned(&bucket, &backup).await? => {
@@ -68,11 +69,29 @@ pub(super) async fn download(url: &str, arguments: &RestoreCluster, scratch: &Pa
                     format!("backup {number} was pruned during the download"),
                 ));
             }
+            Err(error @ Error::Damaged { .. }) if files.is_empty() && parts.len() > 1 => {
+                if !arguments.allow_incomplete {
+                    let message = format!("{error}; `--allow-incomplete` restores the parts of the other nodes");
+                    return Err(Failed::negative(ErrorCode::CorruptData, message));
+                }
+                say(&format!("warning: leaving out the part of {node}: {error}"));
+                discard(&folder)?;
+            }
             downloaded => downloaded?,
         }
     }
     files.retain(|node, _| parts.contains_key(node));
     Ok(Downloaded { scratch, configs: files.into_values().cloned().collect() })
+}
+
+/// The folder is missing if the index was damaged.
+fn discard(folder: &Path) -> Result<(), Failed> {
+    match std::fs::remove_dir_all(folder) {
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+            Err(Failed::environment(format!("cannot remove `{}`: {error}", folder.display())))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn choose(mut backups: Vec<StoredBackup>, arguments: &RestoreCluster) -> Result<StoredBackup, Failed> {
@@ -84,6 +103,8 @@ fn choose(mut backups: Vec<StoredBackup>, arguments: &RestoreCluster) -> Result<
             "the bucket has backups of several clusters; choose one with `--cluster`: {clusters}"
         )));
     }
+    let newest_sound =
+        backups.iter().rfind(|backup| backup.is_complete() && !backup.is_degraded()).map(|backup| backup.number);
     backups.retain(|backup| arguments.backup.is_none_or(|number| number == backup.number));
     let newest = backups.last().map(|backup| backup.number);
     backups.retain(|backup| backup.is_complete() || (arguments.allow_incomplete && !backup.parts.is_empty()));
@@ -99,6 +120,11 @@ fn choose(mut backups: Vec<StoredBackup>, arguments: &RestoreCluster) -> Result<
         say(&format!(
             "warning: restoring backup {number}, because the newer ones, up to {newest}, are incomplete in the bucket"
         ));
+    }
+    if backup.is_degraded() {
+        let advice =
+            newest_sound.map(|number| format!("; the newest that is not is `--backup {number}`")).unwrap_or_default();
+        say(&format!("warning: backup {} is {DEGRADED}{advice}", backup.number));
     }
     if !backup.is_complete() {
         let StoredBackup { number, nodes, parts, .. } = &backup;

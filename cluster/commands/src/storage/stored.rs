@@ -30,6 +30,7 @@ struct Row {
     cluster: String,
     number: u32,
     complete: bool,
+    degraded: bool,
     created_micros: Option<u64>,
     bytes: u64,
     nodes: usize,
@@ -82,6 +83,7 @@ impl Row {
             cluster: format!("{:016x}", backup.cluster),
             number: backup.number,
             complete: backup.is_complete(),
+            degraded: backup.is_degraded(),
             nodes: backup.nodes,
             uploaded: backup.parts.keys().copied().collect(),
             ..Self::default()
@@ -108,12 +110,13 @@ impl Row {
 
     fn text(&self) -> String {
         let names = |nodes: &BTreeSet<NodeId>| nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
+        let complete = if self.degraded { "DEGRADED" } else { "complete" };
         let state = match &self.error {
             Some(error) => format!("DAMAGED: {error}"),
             None if self.uploaded.is_empty() => format!("incomplete: none of {} nodes", self.nodes),
             None if !self.complete => format!("incomplete: only {} of {} nodes", names(&self.uploaded), self.nodes),
-            None if self.excluded.is_empty() => "complete".to_string(),
-            None => format!("complete, without {}", names(&self.excluded)),
+            None if self.excluded.is_empty() => complete.to_string(),
+            None => format!("{complete}, without {}", names(&self.excluded)),
         };
         let created = self.created_micros.map(time_text).unwrap_or_default();
         // The size is that of the finished parts.

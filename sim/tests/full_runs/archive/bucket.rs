@@ -40,6 +40,8 @@ pub(super) struct State {
     pub(super) chunks_repeated: u64,
     objects: BTreeMap<String, Bytes>,
     damaged: BTreeSet<String>,
+    /// The parts that have had such a marker.
+    degraded: BTreeSet<String>,
     /// The objects of a lost cluster, which nothing may change.
     sealed: BTreeSet<String>,
     /// When each takes effect, the name, and the content unless it is a delete.
@@ -68,7 +70,8 @@ impl State {
                     self.chunks_repeated += u64::from(own.any(|(_, stored)| *stored == content));
                 }
                 self.objects.insert(name.to_string(), content);
-                match name.strip_suffix(".done") {
+                self.degraded.extend(name.strip_suffix(".degraded").map(String::from));
+                match marked_part(name) {
                     Some(part) => self.note_done(part),
                     None => return,
                 }
@@ -92,8 +95,7 @@ impl State {
     fn note_done(&mut self, part: &str) {
         let fields: Vec<&str> = part.split('-').collect();
         let backup = fields[..2].join("-");
-        let parts =
-            self.objects.keys().filter(|name| name.starts_with(&backup)).filter_map(|name| name.strip_suffix(".done"));
+        let parts = self.objects.keys().filter(|name| name.starts_with(&backup)).filter_map(|name| marked_part(name));
         let by_node: BTreeMap<_, _> = parts.map(|part| (part.split('-').nth(2), part.to_string())).collect();
         if by_node.len().to_string() == fields[3] {
             self.completed.insert(backup, by_node.into_values().collect());
@@ -102,8 +104,11 @@ impl State {
 
     /// The objects of the backups that must be kept.
     fn needed(&self) -> impl Iterator<Item = String> {
-        let parts = self.completed.values().rev().take(KEEP).flatten();
-        parts.flat_map(|part| self.needs[part].iter().cloned().chain([format!("{part}.json"), format!("{part}.done")]))
+        let sound = self.completed.values().rfind(|parts| !parts.iter().any(|part| self.degraded.contains(part)));
+        self.completed.values().rev().take(KEEP).chain(sound).flatten().flat_map(|part| {
+            let marker = if self.degraded.contains(part) { "degraded" } else { "done" };
+            self.needs[part].iter().cloned().chain([format!("{part}.json"), format!("{part}.{marker}")])
+        })
     }
 
     /// The chunks that no index names.
@@ -112,6 +117,10 @@ impl State {
         let named: BTreeSet<&String> = parts.flat_map(|part| &self.needs[part]).collect();
         self.objects.keys().filter(|name| name.starts_with("chunks/") && !named.contains(name)).collect()
     }
+}
+
+fn marked_part(name: &str) -> Option<&str> {
+    name.strip_suffix(".done").or(name.strip_suffix(".degraded"))
 }
 
 fn chunks_of(part: &str, index: &[u8]) -> Vec<String> {

@@ -12,7 +12,7 @@ use std::time::Duration;
 use cluster::config::NodeConfig;
 use cluster::metadata::CLUSTER_VERSION;
 use cluster::node::Node;
-use stormglass_archive::{Catalog, Connect, Policy, Status, download};
+use stormglass_archive::{Catalog, Connect, Policy, Status, StoredBackup, download};
 use stormglass_client::{Client, Level};
 use stormglass_runtime::{NodeSettings, NodeWorld, SimulatedNode, Simulator, Survival, run_sealed};
 use stormglass_world::any::AnyClusterWorld;
@@ -47,10 +47,10 @@ fn client(simulator: &Simulator, id: u64) -> Client {
 
 impl Cluster {
     async fn form(simulator: Simulator) -> Self {
-        Self::form_keeping(simulator, KEEP).await
+        Self::form_with(simulator, NODES.len(), KEEP).await
     }
 
-    async fn form_keeping(simulator: Simulator, keep: usize) -> Self {
+    async fn form_with(simulator: Simulator, node_count: usize, keep: usize) -> Self {
         let bucket = Arc::new(Bucket::new(&simulator));
         let mut policy = Policy::default();
         policy.interval = Some(Duration::from_secs(3));
@@ -63,8 +63,9 @@ impl Cluster {
             let world = dialler.client(ClientId(ids.fetch_add(1, Ordering::Relaxed)), Some(node));
             Box::pin(std::future::ready(Ok(AnyClusterWorld::new(world))))
         });
+        let nodes = (1..).map(NodeId).take(node_count);
         let cluster = Self {
-            machines: NODES.map(|node| (node, simulator.node(node, NodeSettings::default()))).into(),
+            machines: nodes.map(|node| (node, simulator.node(node, NodeSettings::default()))).collect(),
             client: client(&simulator, 1),
             simulator,
             bucket,
@@ -74,14 +75,15 @@ impl Cluster {
             folder: "/backups",
             acknowledged: Vec::new(),
         };
-        NODES.into_iter().for_each(|node| cluster.start(node));
+        cluster.machines.keys().for_each(|node| cluster.start(*node));
         cluster.simulator.sleep_micros(5 * SECOND_MICROS).await;
         cluster
     }
 
     fn start(&self, node: NodeId) {
-        let nodes = r#"{ n1: "n1:7101", n2: "n2:7101", n3: "n3:7101" }"#;
-        let text = format!("node: {node}\ndata: /data\npartitions: 4\nnodes: {nodes}\n");
+        let nodes: Vec<String> = self.machines.keys().map(|node| format!("{node}: '{node}:7101'")).collect();
+        let partitions = nodes.len().next_power_of_two();
+        let text = format!("node: {node}\ndata: /data\npartitions: {partitions}\nnodes: {{ {} }}\n", nodes.join(", "));
         let config = NodeConfig::parse(Path::new("/node.yaml"), &text).unwrap();
         let policy = self.policy.clone();
         let connect = self.connect.clone();
@@ -122,13 +124,15 @@ impl Cluster {
         files.filter_map(|file| self.machines[&node].disk().content(Path::new(&file))).count()
     }
 
+    /// Restores the newest backup that is not degraded.
     async fn restore_from_nothing(&mut self) {
         for machine in self.machines.values() {
             machine.kill();
             machine.disk().replace(None);
         }
         self.bucket.state().seal();
-        let backup = Catalog::read(&*self.bucket, None).await.unwrap().complete().pop().unwrap();
+        let complete = Catalog::read(&*self.bucket, None).await.unwrap().complete();
+        let backup = complete.into_iter().rfind(|backup| !backup.is_degraded()).unwrap();
         for (node, part) in backup.parts {
             let bucket = self.bucket.clone();
             let restoring = self.machines[&node].start(async move |world: NodeWorld| {
@@ -140,8 +144,8 @@ impl Cluster {
             self.machines[&node].power_loss(Survival::Nothing);
         }
         self.policy.keep = Some(KEEP);
-        for node in NODES {
-            self.start(node);
+        for node in self.machines.keys() {
+            self.start(*node);
             self.simulator.sleep_micros(2 * SECOND_MICROS).await;
         }
         self.expect_backups(KEEP + 1, 120).await;
@@ -215,11 +219,65 @@ fn backups_go_on_without_a_dead_node_and_restore_it_too() {
 #[test]
 fn restored_nodes_with_a_shorter_retention_leave_the_backups_of_the_lost_cluster_alone() {
     run_sealed(1, async |simulator| {
-        let mut cluster = Cluster::form_keeping(simulator, 10).await;
+        let mut cluster = Cluster::form_with(simulator, NODES.len(), 10).await;
         cluster.write_for(10 * SECOND_MICROS).await;
         cluster.expect_backups(KEEP + 1, 60).await;
         cluster.restore_from_nothing().await;
     });
+}
+
+/// Five nodes keep their metadata quorum without two, so the schedule goes on. Only those two have some of the writes.
+async fn lose_two_of_five(simulator: Simulator) -> Cluster {
+    let mut cluster = Cluster::form_with(simulator, 5, KEEP).await;
+    cluster.machines[&NodeId(3)].kill();
+    cluster.write_for(15 * SECOND_MICROS).await;
+    cluster.expect_backups(2, 60).await;
+    for node in [4, 5] {
+        cluster.machines[&NodeId(node)].kill();
+    }
+    cluster
+}
+
+#[test]
+fn backups_of_nodes_that_lost_their_disks_do_not_displace_the_last_one_with_their_writes() {
+    let run = async |simulator| {
+        let mut cluster = lose_two_of_five(simulator).await;
+        for node in [4, 5] {
+            cluster.machines[&NodeId(node)].disk().replace(None);
+        }
+        [3, 4, 5].into_iter().for_each(|node| cluster.start(NodeId(node)));
+        cluster.expect_backups(KEEP + 4, 90).await;
+        let stored = Catalog::read(&*cluster.bucket, None).await.unwrap().complete();
+        assert!(stored.len() <= KEEP + 2 && stored.last().unwrap().is_degraded(), "{stored:?}");
+        cluster.restore_from_nothing().await;
+    };
+    for seed in 1..=crate::quick_or_thorough(1, 20) {
+        run_sealed(seed, run);
+    }
+}
+
+#[test]
+fn the_last_backup_before_two_nodes_went_down_stays_until_they_return() {
+    let run = async |simulator| {
+        let cluster = lose_two_of_five(simulator).await;
+        cluster.start(NodeId(3));
+        cluster.expect_backups(KEEP + 4, 120).await;
+        let stored = Catalog::read(&*cluster.bucket, None).await.unwrap().complete();
+        assert!(!stored[0].is_degraded() && stored[1..].iter().all(StoredBackup::is_degraded), "{stored:?}");
+        let file = format!("/backups/n1/backup-{:020}.log", stored[0].number);
+        let is_in_folder = || cluster.machines[&NodeId(1)].disk().content(Path::new(&file)).is_some();
+        assert!(is_in_folder());
+
+        [4, 5].into_iter().for_each(|node| cluster.start(NodeId(node)));
+        cluster.expect_backups(KEEP + 4, 90).await;
+        let later = Catalog::read(&*cluster.bucket, None).await.unwrap().backups();
+        assert!(later.len() <= KEEP + 1 && !later.iter().any(StoredBackup::is_degraded), "{later:?}");
+        assert!(!is_in_folder());
+        assert_eq!(cluster.bucket.state().orphans(), [""; 0]);
+    };
+    for seed in 1..=crate::quick_or_thorough(1, 20) {
+        run_sealed(seed, run);
+    }
 }
 
 #[test]
