@@ -4,7 +4,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use http_body_util::{BodyExt as _, Limited};
+use bytes::{Bytes, BytesMut};
+use http_body_util::{BodyExt, Limited};
 use hyper_rustls::{ConfigBuilderExt as _, HttpsConnector};
 use hyper_util::client::legacy::{Client, connect};
 use hyper_util::rt::{TokioExecutor, TokioTimer};
@@ -16,8 +17,11 @@ use rustls::{ClientConfig, RootCertStore};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// For a request and its whole response.
+/// For the start of a response, and for each further piece of it.
 const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The slowest upload that succeeds. Buffers hide an upload's progress, so its timeout grows with its size.
+const UPLOAD_BYTES_PER_SECOND_MIN: u64 = 8 << 10;
 
 /// Enough for the index of several terabytes.
 const RESPONSE_BYTES_MAX: usize = 256 << 20;
@@ -44,15 +48,6 @@ impl Transport {
         let connector = HttpsConnector::from((tcp, tls.with_no_client_auth()));
         Ok(Self(Client::builder(TokioExecutor::new()).pool_timer(TokioTimer::new()).build(connector)))
     }
-
-    /// Every request of a backup can be repeated, so every failure is of a kind that the library retries.
-    async fn exchange(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let response = self.0.request(request).await.map_err(|error| HttpError::new(HttpErrorKind::Request, error))?;
-        let (head, body) = response.into_parts();
-        let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await;
-        let body = body.map_err(|error| HttpError::new_boxed(HttpErrorKind::Request, error))?;
-        Ok(HttpResponse::from_parts(head, body.to_bytes().into()))
-    }
 }
 
 impl HttpConnector for Transport {
@@ -63,8 +58,34 @@ impl HttpConnector for Transport {
 
 #[async_trait::async_trait]
 impl HttpService for Transport {
+    /// Every request of a backup can be repeated, so every failure is of a kind that the library retries.
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let late = |_| HttpError::new_boxed(HttpErrorKind::Timeout, format!("no response within {TIMEOUT:?}").into());
-        tokio::time::timeout(TIMEOUT, self.exchange(request)).await.map_err(late)?
+        let response = within(request_timeout(request.body().content_length()), self.0.request(request)).await?;
+        let (head, body) = response.map_err(|error| HttpError::new(HttpErrorKind::Request, error))?.into_parts();
+        Ok(HttpResponse::from_parts(head, read_body(body).await?.into()))
     }
+}
+
+fn request_timeout(body_bytes: usize) -> Duration {
+    TIMEOUT + Duration::from_secs(body_bytes as u64 / UPLOAD_BYTES_PER_SECOND_MIN)
+}
+
+async fn within<T>(timeout: Duration, work: impl Future<Output = T>) -> Result<T, HttpError> {
+    let late = |_| HttpError::new_boxed(HttpErrorKind::Timeout, format!("no response within {timeout:?}").into());
+    tokio::time::timeout(timeout, work).await.map_err(late)
+}
+
+async fn read_body<B>(body: B) -> Result<Bytes, HttpError>
+where
+    B: BodyExt<Data = Bytes, Error: std::error::Error + Send + Sync + 'static> + Unpin,
+{
+    let mut body = Limited::new(body, RESPONSE_BYTES_MAX);
+    let mut content = BytesMut::new();
+    while let Some(frame) = within(TIMEOUT, body.frame()).await? {
+        let frame = frame.map_err(|error| HttpError::new_boxed(HttpErrorKind::Request, error))?;
+        if let Some(data) = frame.data_ref() {
+            content.extend_from_slice(data);
+        }
+    }
+    Ok(content.freeze())
 }
