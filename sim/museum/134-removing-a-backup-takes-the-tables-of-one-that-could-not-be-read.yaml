@@ -7,11 +7,11 @@ mechanism: >-
 check: a successful backup can be restored until it is removed
 campaign: storm crashes
 edits:
-  - item: remove_backup
+  - item: referenced_tables
     replace: |-
-      let (state, _) = read(disk, backups, other).await?;
-      named.extend(records(&state).map(|record| stored_name(&entries, record)));
+      let (state, _) = read(disk, backups, number).await?;
+      names.extend(records(&state).map(|record| stored_name(entries, record)));
     with: |-
-      if let Ok((state, _)) = read(disk, backups, other).await {
-          named.extend(records(&state).map(|record| stored_name(&entries, record)));
+      if let Ok((state, _)) = read(disk, backups, number).await {
+          names.extend(records(&state).map(|record| stored_name(entries, record)));
       }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use engine::backup::{backup, backup_with, list, remove, restore, restore_with, verify};
+use engine::world::DiskErrorKind;
 use engine::{Db, Error, Options};
 
 use crate::operator::{flipped, options};
@@ -202,6 +203,50 @@ fn a_damaged_backup_is_listed_as_such_and_stops_the_removal_of_others() {
         assert_matches!(refused, Err(Error::Corrupt { .. }));
         assert_eq!(stored(&world.disk).len(), 2);
         remove(&world.disk, backups(), 1).await.expect("the damaged one itself may go");
+    });
+}
+
+#[test]
+fn a_backup_that_would_fill_the_disk_is_refused_before_it_copies() {
+    run(async {
+        let world = sample().await;
+        let (db, _) = world.open(options()).await.expect("an engine");
+        write(&db, 21..=50).await;
+        db.flush().await.expect("a flush");
+        let new_bytes = backup(&db, backups()).await.expect("a backup").bytes_copied;
+        remove(&world.disk, backups(), 3).await.expect("removing");
+        let before = stored(&world.disk);
+
+        world.disk.leave_room(Some(new_bytes + 1));
+        let refused = backup(&db, backups()).await.expect_err("it leaves no room");
+        assert!(refused.to_string().contains("must leave"), "{refused}");
+        assert_eq!(stored(&world.disk), before);
+        world.disk.leave_room(Some(new_bytes * 4));
+        assert_eq!(backup(&db, backups()).await.expect("a backup").backup.number, 3);
+    });
+}
+
+#[test]
+fn a_backup_whose_disk_fills_up_deletes_its_copy_and_spares_earlier_backups() {
+    run(async {
+        let world = sample().await;
+        let (db, _) = world.open(options()).await.expect("an engine");
+        for numbers in [21..=30, 31..=40] {
+            write(&db, numbers).await;
+            db.flush().await.expect("a flush");
+        }
+        let files = || Vec::from_iter(world.disk.everything().into_keys().filter(|path| path.starts_with(BACKUPS)));
+        let before = files();
+        let fill = async |_| {
+            world.disk.leave_room(Some(1));
+            Ok(())
+        };
+        let failed = backup_with(&db, backups(), None, |_, _| (), fill).await;
+        assert_matches!(failed, Err(Error::Disk(error)) if error.kind == DiskErrorKind::NoSpace);
+        assert_eq!(files(), before);
+        for number in [1, 2] {
+            verify(&world.disk, backups(), Some(number)).await.expect("an earlier backup is whole");
+        }
     });
 }
 

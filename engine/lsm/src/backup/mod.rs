@@ -23,6 +23,7 @@
 
 mod folder;
 mod restore;
+mod space;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -116,7 +117,9 @@ pub struct Removed {
 ///
 /// # Errors
 ///
-/// `NotOurs`, `InUse` for the directory; `Corrupt` when a table of the database is damaged; those of `Db::flush`.
+/// `NotOurs`, `InUse` for the directory; `Corrupt` when a table of the database is damaged; those of `Db::flush`. `Disk` with `NoSpace` if
+/// the copy would leave less free than the database's size up to 1 GiB, or than an eighth of that size;
+/// what it has copied is then deleted.
 pub async fn backup<W: World>(db: &Db<W>, backups: &Path) -> Result<Made, Error> {
     backup_with(db, backups, None, |_, _| (), async |_| Ok(())).await
 }
@@ -180,12 +183,32 @@ async fn copy(
     held: Option<Held>,
     backups: &Path,
     number: Option<u32>,
-    mut progress: impl FnMut(u64, u64),
+    progress: impl FnMut(u64, u64),
     others: impl AsyncFnOnce(u32) -> Result<(), Error>,
 ) -> Result<Made, Error> {
     let disk = db.world().disk();
     let _lock = claim(disk, backups).await?;
-    let entries = remove_temporary(disk, backups).await?;
+    match copy_locked(db, held, backups, number, progress, others).await {
+        Err(Error::Disk(mut error)) if error.kind == DiskErrorKind::NoSpace => {
+            if let Err(failure) = space::remove_leftovers(disk, backups).await {
+                error.detail = format!("{}; the partial copy could not be deleted: {failure}", error.detail);
+            }
+            Err(Error::Disk(error))
+        }
+        made => made,
+    }
+}
+
+async fn copy_locked(
+    db: &Handle,
+    held: Option<Held>,
+    backups: &Path,
+    number: Option<u32>,
+    mut progress: impl FnMut(u64, u64),
+    others: impl AsyncFnOnce(u32) -> Result<(), Error>,
+) -> Result<Made, Error> {
+    let disk = db.world().disk();
+    let entries = space::remove_temporary(disk, backups).await?;
     let last = entries.iter().filter_map(|entry| backup_number(&entry.name)).max().unwrap_or(0);
     let number = number.or(last.checked_add(1)).ok_or_else(|| numbers_used_up(backups))?;
     let Held { state, tables } = match held {
@@ -193,11 +216,19 @@ async fn copy(
         None => db.hold_tables().await?,
     };
     let (mut tables_copied, mut bytes_copied, mut bytes_done) = (0, 0, 0);
+    let is_new = |record: &TableRecord| !folder::has(&entries, &stored_name(&entries, record));
+    let mut bytes_to_copy: u64 = records(&state).filter(|record| is_new(record)).map(|record| record.facts.bytes).sum();
     for table in tables.iter() {
         let record = table.record();
         progress(bytes_done, state.shape.bytes_total());
         bytes_done += record.facts.bytes;
         if let Some(name) = missing(disk, backups, &entries, &record).await {
+            // Before each table, because the disk has other users. A damaged copy is replaced although it was not counted.
+            let needed = bytes_to_copy.max(record.facts.bytes);
+            space::require_room(disk, backups, needed, state.shape.bytes_total()).await?;
+            if is_new(&record) {
+                bytes_to_copy = bytes_to_copy.saturating_sub(record.facts.bytes);
+            }
             store(db.world(), &backups.join(name), table, &record).await?;
             tables_copied += 1;
             bytes_copied += record.facts.bytes;
@@ -271,37 +302,9 @@ fn remove_backup<'a>(disk: &'a AnyDisk, backups: &'a Path, number: u32) -> BoxFu
         if !entries.iter().any(|entry| entry.name == backup_name(number)) {
             return Err(Error::NotThis { path, what: "a backup" });
         }
-        let mut named = Vec::new();
-        for other in entries.iter().filter_map(|entry| backup_number(&entry.name)).filter(|other| *other != number) {
-            let (state, _) = read(disk, backups, other).await?;
-            named.extend(records(&state).map(|record| stored_name(&entries, record)));
-        }
-        named.sort_unstable();
+        let referenced = space::referenced_tables(disk, backups, &entries, Some(number)).await?;
         disk.remove(&path).await?;
-        // Sync first: otherwise a crash could leave a backup with missing tables.
-        disk.sync_dir(backups).await?;
-        let mut removed = Removed::default();
-        for entry in &entries {
-            if folder::is_stored_table(&entry.name) && named.binary_search(&entry.name).is_err() {
-                disk.remove(&backups.join(&entry.name)).await?;
-                removed.tables += 1;
-                removed.bytes += entry.length_bytes;
-            }
-        }
-        disk.sync_dir(backups).await?;
-        Ok(removed)
-    })
-}
-
-/// Removes what an interrupted backup has left, and returns the listing from before.
-#[inline(never)]
-fn remove_temporary<'a>(disk: &'a AnyDisk, backups: &'a Path) -> BoxFuture<'a, Result<Directory, Error>> {
-    Box::pin(async move {
-        let entries = disk.list(backups).await?;
-        for entry in entries.iter().filter(|entry| folder::is_temporary(&entry.name)) {
-            disk.remove(&backups.join(&entry.name)).await?;
-        }
-        Ok(entries)
+        space::remove_other_tables(disk, backups, &entries, &referenced).await
     })
 }
 

@@ -12,7 +12,7 @@ use std::time::Duration;
 use cluster::config::NodeConfig;
 use cluster::metadata::CLUSTER_VERSION;
 use cluster::node::Node;
-use stormglass_archive::{Catalog, Connect, Policy, Status, StoredBackup, download};
+use stormglass_archive::{Catalog, Connect, Policy, Status, StoredBackup, Task, download};
 use stormglass_client::{Client, Level};
 use stormglass_runtime::{NodeSettings, NodeWorld, SimulatedNode, Simulator, Survival, run_sealed};
 use stormglass_world::any::AnyClusterWorld;
@@ -278,6 +278,32 @@ fn the_last_backup_before_two_nodes_went_down_stays_until_they_return() {
     for seed in 1..=crate::quick_or_thorough(1, 20) {
         run_sealed(seed, run);
     }
+}
+
+#[test]
+fn a_backup_that_does_not_fit_on_the_data_disks_fails_and_no_write_does() {
+    run_sealed(1, async |simulator| {
+        let mut cluster = Cluster::form(simulator).await;
+        let mut rng = cluster.simulator.rng("value");
+        let large: Vec<u8> = (0..50_000).flat_map(|_| rng.next_u64().to_le_bytes()).collect();
+        cluster.client.put("large", &large[..]).level(Level::All).await.unwrap();
+        cluster.expect_backups(2, 60).await;
+        // In a new folder, a backup copies every table. There is room for that or for a compaction, but not for both.
+        cluster.folder = "/other";
+        for node in NODES {
+            cluster.machines[&node].kill();
+            cluster.machines[&node].disk().leave_room(large.len() as u64 * 5 / 4);
+            cluster.start(node);
+        }
+        cluster.simulator.sleep_micros(5 * SECOND_MICROS).await;
+        for number in 0..100 {
+            cluster.client.put(number.to_string(), "small").level(Level::All).await.unwrap();
+            cluster.simulator.sleep_micros(SECOND_MICROS / 10).await;
+        }
+        assert!(cluster.status.report().failures[&Task::Schedule] >= 2);
+        NODES.iter().for_each(|node| cluster.machines[node].disk().leave_room(1 << 30));
+        cluster.expect_backups(2, 60).await;
+    });
 }
 
 #[test]
