@@ -31,10 +31,10 @@ use crate::values::row_text;
     stormglass document query address.city --equals London --keyspace people\n  \
     stormglass document query age --from 18 --until 65 --keyspace people\n  \
     stormglass document query postcode --equals '\"10115\"' --keyspace people   # text, not a number\n  \
-    stormglass document query city --equals Oslo --where 'age>=18' --field name\n  \
-    stormglass document query city --equals Oslo --count\n  \
-    stormglass document query created --reverse --limit 10       # the newest\n  \
-    stormglass document query --where 'age>=18'                  # reads every document\n\n\
+    stormglass document query city --equals Oslo --field name --keyspace people\n  \
+    stormglass document query city --equals Oslo --where 'age>=18' --count --keyspace people\n  \
+    stormglass document query created --reverse --limit 10 --keyspace people   # the newest\n  \
+    stormglass document query --where 'age>=18' --keyspace people   # reads every document\n\n\
     A value that is valid JSON (36, true, null, \"text\") is parsed as JSON; anything else is a string. Create the index \
     with `stormglass keyspace index create`. A range index returns results in order.")]
 pub(crate) struct QueryDocuments {

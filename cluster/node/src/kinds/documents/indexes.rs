@@ -61,9 +61,13 @@ impl IndexScan {
         };
         let Some((name, index)) = by_name.or_else(by_path).cloned() else {
             let on = &query.on;
-            let reason = format!(
-                "`{keyspace}` has no index on `{on}`; create one with `stormglass keyspace index create {keyspace} NAME --on {on}`"
-            );
+            let reason = if keyspace.is_empty() {
+                format!("the default keyspace has no index on `{on}`; name a keyspace of documents")
+            } else {
+                format!(
+                    "`{keyspace}` has no index on `{on}`; create one with `stormglass keyspace index create {keyspace} NAME --on {on}`"
+                )
+            };
             return Err(Error::invalid(ErrorCode::IndexNotFound, reason));
         };
         let query = model.query(index.on.definition(), query)?;
