@@ -37,6 +37,9 @@ const AGREED: Duration = Duration::from_secs(2);
 /// How often the backup folder is read, to notice what other programs have added or removed.
 const SURVEY_INTERVAL: Duration = Duration::from_secs(60);
 
+/// Why a job ends if the client does not ask for its next stage. This node is not at fault.
+const ABANDONED: &str = "the node timed out waiting for the client";
+
 /// The complete backups in a node's folder.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Stock {
@@ -225,8 +228,12 @@ impl Backups {
     async fn run_job(self: Arc<Self>, manifest: Manifest) {
         let id = manifest.id;
         if let Err(reply) = self.run_stages(manifest).await {
-            if let BackupReply::Failed(reason) = &reply {
-                tracing::error!("this node's part of a cluster backup failed: {reason}");
+            match &reply {
+                BackupReply::Failed(reason) if reason == ABANDONED => {
+                    tracing::info!("a cluster backup was abandoned by its client, or failed on another node");
+                }
+                BackupReply::Failed(reason) => tracing::error!("this node's part of a cluster backup failed: {reason}"),
+                _ => {}
             }
             self.with_job(id, |job| job.fail(reply));
         }
@@ -275,7 +282,7 @@ impl Backups {
             match self.with_job(id, |job| (job.is_writing(), job.is_abandoned(clock.now()))) {
                 Some((true, _)) => return Ok(()),
                 Some((false, false)) => clock.sleep_until(clock.now() + POLL).await,
-                _ => return Err(BackupReply::Failed("the node timed out waiting for the client".to_string())),
+                _ => return Err(BackupReply::Failed(ABANDONED.to_string())),
             }
         }
     }

@@ -282,7 +282,9 @@ fn activities_of(summary: &Value) -> Vec<String> {
     for hint in summary["hints"].as_array().into_iter().flatten() {
         let to = hint["node"].as_str().unwrap_or("?");
         let bytes = hint["bytes"].as_u64().unwrap_or(0);
-        doing.push(format!("{node} holds {} of hints for {to}.", format_bytes(bytes)));
+        if bytes > 0 {
+            doing.push(format!("{node} holds {} of hints for {to}.", format_bytes(bytes)));
+        }
     }
     if let Some(backup) = summary["backup"].as_str() {
         doing.push(format!("{node} is being backed up: {backup}."));
