@@ -7,7 +7,6 @@ use stormglass_node::node::Node;
 use stormglass_world::World;
 use stormglass_world::any::AnyClusterWorld;
 
-use crate::coverage::is_degraded;
 use crate::error::Error;
 
 #[derive(Debug)]
@@ -20,7 +19,6 @@ pub(crate) struct LocalBackup {
 pub(crate) enum State {
     Complete {
         created_micros: u64,
-        is_degraded: bool,
     },
     /// It has failed, or is waiting for its commit.
     Incomplete,
@@ -31,25 +29,17 @@ pub(crate) enum State {
 impl State {
     pub(crate) fn created_micros(self) -> Option<u64> {
         match self {
-            Self::Complete { created_micros, .. } => Some(created_micros),
+            Self::Complete { created_micros } => Some(created_micros),
             _ => None,
         }
-    }
-
-    pub(crate) fn is_degraded(self) -> bool {
-        matches!(self, Self::Complete { is_degraded: true, .. })
     }
 }
 
 /// Oldest first.
 pub(crate) async fn list(node: &Node<AnyClusterWorld>, cluster: u64) -> Result<Vec<LocalBackup>, Error> {
     let folder = node.backups().own_backups();
-    let Some(group) = node.group() else { return Ok(Vec::new()) };
-    let all = node.backups().list().await?;
-    // After the listing, so that it is at least as new as any of the backups.
-    let placement = group.placement();
     let mut backups = Vec::new();
-    for listed in all {
+    for listed in node.backups().list().await? {
         let manifest = match Manifest::load(node.world().disk(), &folder, listed.number).await {
             Ok(Some(manifest)) if manifest.cluster == cluster => manifest,
             Ok(_) | Err(engine::Error::NotThis { .. }) => continue,
@@ -57,10 +47,7 @@ pub(crate) async fn list(node: &Node<AnyClusterWorld>, cluster: u64) -> Result<V
         };
         let state = match listed.backup {
             _ if manifest.defect().is_some() => State::Incomplete,
-            Ok(backup) => State::Complete {
-                created_micros: backup.rows.created_micros,
-                is_degraded: is_degraded(&manifest, &placement),
-            },
+            Ok(backup) => State::Complete { created_micros: backup.rows.created_micros },
             Err(_) => State::Unreadable,
         };
         backups.push(LocalBackup { manifest, state });
@@ -68,7 +55,7 @@ pub(crate) async fn list(node: &Node<AnyClusterWorld>, cluster: u64) -> Result<V
     Ok(backups)
 }
 
-/// Removes the expired backups, except those that are spared for an upload.
+/// Removes the expired backups, except those that are spared for an upload, and the last that is not degraded.
 pub(crate) async fn prune(
     node: &Node<AnyClusterWorld>,
     backups: &[LocalBackup],
@@ -76,8 +63,10 @@ pub(crate) async fn prune(
     spared: &[u32],
 ) -> Result<(), Error> {
     let states: Vec<_> = backups.iter().map(|backup| (backup.manifest.number, backup.state)).collect();
+    let sound =
+        last_sound(backups.iter().map(|backup| (backup.manifest.number, backup.state, backup.manifest.is_degraded())));
     for number in expired(&states, keep) {
-        if !spared.contains(&number) && node.backups().remove_if_idle(number).await? {
+        if !spared.contains(&number) && !sound.contains(&number) && node.backups().remove_if_idle(number).await? {
             tracing::info!("backup {number} is removed from the backup folder");
         }
     }
@@ -85,20 +74,32 @@ pub(crate) async fn prune(
 }
 
 /// The backups with `keep` complete ones after them, and those that have failed. The last one may still be running.
-/// The newest that is not degraded always stays.
 fn expired(backups: &[(u32, State)], keep: usize) -> Vec<u32> {
-    let spared = backups.iter().rfind(|(_, state)| matches!(state, State::Complete { is_degraded: false, .. }));
     let mut newer_complete = 0;
     let mut expired = Vec::new();
     for (newer, (number, state)) in backups.iter().rev().enumerate() {
-        let is_displaced = newer_complete >= keep && spared.is_none_or(|(spared, _)| spared != number);
-        if is_displaced || (newer > 0 && *state == State::Incomplete) {
+        if newer_complete >= keep || (newer > 0 && *state == State::Incomplete) {
             // No other backup can be removed while an unreadable one may need its tables.
             expired.insert(if *state == State::Unreadable { 0 } else { expired.len() }, *number);
         }
         newer_complete += usize::from(state.created_micros().is_some());
     }
     expired
+}
+
+/// The newest complete backup that is not degraded, and later such backups that could not be read this time.
+/// Each item has the number, the state, and whether the backup is degraded.
+fn last_sound(backups: impl DoubleEndedIterator<Item = (u32, State, bool)>) -> Vec<u32> {
+    let mut sound = Vec::new();
+    for (number, state, _) in
+        backups.rev().filter(|(_, state, is_degraded)| !is_degraded && *state != State::Incomplete)
+    {
+        sound.push(number);
+        if state != State::Unreadable {
+            break;
+        }
+    }
+    sound
 }
 
 #[cfg(test)]
@@ -108,7 +109,7 @@ mod tests {
 
     #[test]
     fn only_complete_backups_displace_others_and_a_running_one_stays() {
-        let complete = State::Complete { created_micros: 0, is_degraded: false };
+        let complete = State::Complete { created_micros: 0 };
         let states = [Unreadable, complete, complete, Unreadable, complete, Incomplete, Incomplete];
         let backups: Vec<_> = (1..).zip(states).collect();
         assert_eq!(expired(&backups, 2), [1, 6, 2]);
@@ -116,10 +117,9 @@ mod tests {
     }
 
     #[test]
-    fn degraded_backups_displace_all_but_the_newest_other_one() {
-        let states =
-            [false, false, true, true, true].map(|is_degraded| State::Complete { created_micros: 0, is_degraded });
-        let backups: Vec<_> = (1..).zip(states).collect();
-        assert_eq!(expired(&backups, 2), [3, 1]);
+    fn the_last_backup_that_is_not_degraded_stays_even_if_one_listing_cannot_read_it() {
+        let complete = State::Complete { created_micros: 0 };
+        let sound = |second| last_sound([(1, complete, false), (2, second, false), (3, complete, true)].into_iter());
+        assert_eq!([sound(complete), sound(Unreadable), sound(Incomplete)], [vec![2], vec![2, 1], vec![1]]);
     }
 }

@@ -10,14 +10,12 @@
 //!   schedule, upload, download, prune      one job each
 //!   folder, index                          the backups in a node's folder; the files of a part in the store
 //!   catalog                                the names of objects, and the backups that a listing shows
-//!   coverage                               whether a backup may lack writes that an older one has
 //!   store, status, error                   the trait for object stores; what the metrics show
 //! ```
 
 #![doc(hidden)]
 
 mod catalog;
-mod coverage;
 mod download;
 mod error;
 mod folder;
@@ -30,7 +28,6 @@ mod store;
 mod upload;
 
 pub use catalog::{Catalog, Part, StoredBackup};
-pub use coverage::is_degraded;
 pub use download::{Verifier, download};
 pub use error::Error;
 pub use index::Index;

@@ -1,5 +1,6 @@
 //! Removes the backups before the oldest kept one from the store: markers, then chunks, then indexes.
-//! The newest complete backup that is not degraded stays, even if it is older. So do later parts that may still complete its successor.
+//! The newest complete backup that is not degraded stays, even if it is older. So do later parts without a `.degraded` marker,
+//! which may still complete its successor. That includes those of an interrupted pruning, until there is a successor.
 //!
 //! A part stops counting before it loses a chunk, and its index reminds the next attempt of an interrupted one. No lock is needed:
 //!

@@ -17,7 +17,6 @@ use stormglass_node::outcome::Failure;
 use stormglass_world::any::{AnyClusterWorld, BoxFuture};
 use stormglass_world::{Clock, NodeId, World};
 
-use crate::coverage::is_degraded;
 use crate::error::Error;
 use crate::folder;
 
@@ -58,7 +57,7 @@ pub(crate) async fn back_up_if_due(
     let making = pin!(back_up_cluster(cluster, &mut clients, &without, TIMEOUT, progress));
     let made = match select(making, pin!(give_way(node, &is_copying))).await {
         Either::Left((made, _)) => made.map_err(not_started)?,
-        Either::Right((reason, _)) => return Err(Error::Cluster(format!("backup not started: {reason}"))),
+        Either::Right((outcome, _)) => return outcome,
     };
     let number = made.manifest.number;
     if let Some(defect) = made.manifest.defect() {
@@ -67,7 +66,7 @@ pub(crate) async fn back_up_if_due(
         return Err(Error::Cluster(format!("backup {number} is incomplete: {reason}")));
     }
     tracing::info!("scheduled backup {number} is complete");
-    if is_degraded(&made.manifest, &group.placement()) {
+    if made.manifest.is_degraded() {
         tracing::warn!("backup {number} is degraded: most replicas of some partitions are down or being rebuilt");
     }
     if !without.is_empty() {
@@ -78,15 +77,17 @@ pub(crate) async fn back_up_if_due(
 
 /// Completes if the backup should be abandoned before its copy. Two backups that begin together can replace each other's checkpoints
 /// for ever.
-async fn give_way(node: &Node<AnyClusterWorld>, is_copying: &AtomicBool) -> &'static str {
+async fn give_way(node: &Node<AnyClusterWorld>, is_copying: &AtomicBool) -> Result<(), Error> {
     let clock = node.world().clock();
     let deadline = clock.now() + CHECKPOINT_TIMEOUT;
     while !is_copying.load(Ordering::Relaxed) {
         if !node.is_leader() {
-            return "this node no longer leads";
+            tracing::info!("the scheduled backup is left to the next leader");
+            return Ok(());
         }
         if clock.now() >= deadline {
-            return "the nodes did not finish their checkpoints; another backup may be starting";
+            let reason = "the nodes did not finish their checkpoints; another backup may be starting";
+            return Err(Error::Cluster(format!("backup not started: {reason}")));
         }
         clock.sleep_until(clock.now() + Duration::from_secs(1)).await;
     }

@@ -83,7 +83,7 @@ impl Upload<'_> {
             nodes,
             checksum: checksum(&content),
             is_done: false,
-            is_degraded: backup.state.is_degraded(),
+            is_degraded: manifest.is_degraded(),
         };
         let is_listed = catalog.parts.iter().any(|listed| listed.index_name() == part.index_name());
         tracing::info!("uploading this node's part of backup {number}");

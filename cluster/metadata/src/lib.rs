@@ -2,11 +2,14 @@
 //!
 //! ```text
 //!   compat    the released commands and requests, and the encodings of all of them
+//!   coverage  which writes a backup covers
 //!   machine   members, placement, keyspaces and settings, and the commands that change them
 //! ```
 
 #[doc(hidden)]
 pub mod compat;
+#[doc(hidden)]
+pub mod coverage;
 mod machine;
 
 pub use compat::{Applied, Command, NotDone, Proposal, Reply, Request, Stranger};

@@ -15,7 +15,6 @@
 //!
 //! A backup of a whole cluster also has a [`Manifest`]; `client/backups.rs` drives it.
 
-mod coverage;
 mod manifest;
 mod service;
 mod store;
@@ -29,10 +28,11 @@ use engine::backup::{self as parts, Removed};
 use serde::Serialize;
 use stormglass_world::{AnyWorld, World};
 
-pub use self::coverage::Coverage;
 pub use self::manifest::Manifest;
 pub(crate) use self::store::NodeCheckpoint;
 pub(crate) use crate::api::{BackupReply, BackupRequest, HoldRequest, HoldStage, HoldState};
+#[doc(inline)]
+pub use stormglass_metadata::coverage::Coverage;
 
 /// A backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

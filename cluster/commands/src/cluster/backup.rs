@@ -15,7 +15,6 @@ use engine::world::World;
 use engine::world::real::RealWorld;
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
-use stormglass_archive::is_degraded;
 use stormglass_node::backup::Manifest;
 use stormglass_node::client::{ClusterBackup, back_up_cluster};
 use stormglass_node::config::{NodeConfig, ServeConfig};
@@ -82,7 +81,7 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
     }
     let number = made.manifest.number;
     let Some(defect) = made.manifest.defect() else {
-        if metadata.placement().is_some_and(|placement| is_degraded(&made.manifest, &placement)) {
+        if made.manifest.is_degraded() {
             say(&format!("warning: backup {number} is {DEGRADED}"));
         }
         return Ok(ExitCode::SUCCESS);
@@ -251,7 +250,7 @@ async fn require_one_backup(nodes: &[Restored], number: u32) -> Result<(), Faile
             ));
         }
     }
-    if !manifest.excluded.is_empty() {
+    if !manifest.excluded.is_empty() || manifest.is_degraded() {
         manifest.coverage.iter().for_each(|coverage| say(&format!("stormglass: backup {number}: {coverage}")));
     }
     Ok(())

@@ -71,7 +71,9 @@ pub(super) async fn download(url: &str, arguments: &RestoreCluster, scratch: &Pa
             }
             Err(error @ Error::Damaged { .. }) if files.is_empty() && parts.len() > 1 => {
                 if !arguments.allow_incomplete {
-                    let message = format!("{error}; `--allow-incomplete` restores the parts of the other nodes");
+                    let message = format!(
+                        "{error}; `--backup {number} --allow-incomplete` restores the parts of the other nodes"
+                    );
                     return Err(Failed::negative(ErrorCode::CorruptData, message));
                 }
                 say(&format!("warning: leaving out the part of {node}: {error}"));

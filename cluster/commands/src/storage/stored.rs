@@ -96,16 +96,19 @@ impl Row {
         backup: &StoredBackup,
         verifier: &mut Option<Verifier>,
     ) -> Result<(), Error> {
+        let mut verified = Ok(());
         for part in backup.parts.values() {
             let index = Index::read(bucket, part).await?;
             self.created_micros.get_or_insert(index.created_micros);
             self.bytes = self.bytes.saturating_add(index.bytes());
             self.excluded.extend(&index.excluded);
-            if let Some(verifier) = verifier {
-                verifier.verify(bucket, part, &index).await?;
+            if let Some(verifier) = verifier
+                && verified.is_ok()
+            {
+                verified = verifier.verify(bucket, part, &index).await;
             }
         }
-        Ok(())
+        verified
     }
 
     fn text(&self) -> String {

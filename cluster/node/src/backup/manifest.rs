@@ -68,6 +68,11 @@ impl Manifest {
         self.coverage.iter().find(|coverage| !coverage.missing_partitions.is_empty()).map(ToString::to_string)
     }
 
+    /// Whether it is [degraded](Coverage::is_degraded) for any keyspace.
+    pub fn is_degraded(&self) -> bool {
+        self.coverage.iter().any(|coverage| coverage.is_degraded)
+    }
+
     /// Reads the manifest of a backup in a node's folder; `None` if it has none.
     ///
     /// # Errors

@@ -162,7 +162,7 @@ impl Source {
         for defect in self.defect().into_iter().chain(missing.map(|node| format!("the part of {node} is missing"))) {
             self.incomplete(defect, report)?;
         }
-        if let Some(manifest) = manifest.filter(|manifest| !manifest.excluded.is_empty()) {
+        if let Some(manifest) = manifest.filter(|manifest| !manifest.excluded.is_empty() || manifest.is_degraded()) {
             manifest.coverage.iter().for_each(|coverage| report(Event::Notice(&coverage.to_string())));
         }
         Ok(metadata)
