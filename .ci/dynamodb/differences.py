@@ -116,6 +116,7 @@ REFUSALS = {
     "an index key has the size limit of a key (Guide: Constraints)": "(hashkey|range keys) has exceeded",
     "AttributesToGet has at least one name (API: Query, Scan)": "at 'attributesToGet'",
     "a key attribute has a name (API: KeySchemaElement, AttributeDefinition)": "Value '' at '[^']*attributeName'",
+    "a projected attribute has a name (API: Projection)": r"Value '' at '[^']*nonKeyAttributes",
     "an index projects an attribute once (API: Projection)": "Duplicate element in NonKeyAttributes",
     "document paths do not overlap (Guide: Expressions)": "paths (overlap|conflict)",
     "every placeholder is defined (Guide: Expression attribute names, values)": "used in .* is not defined",
@@ -127,6 +128,8 @@ REFUSALS = {
 def of_messages(ours: str, theirs: str, second_opinions: list[str]) -> str | None:
     if reason := same_mistake(ours, theirs):
         return f"message: {reason}"
+    if "Duplicate AttributeName" in ours and re.search("AttributeDefinitions are not used|not exactly match", theirs):
+        return "message: an attribute that is defined twice, which dynoxide counts as one too many"
     # The documentation does not say which of two mistakes is reported.
     if any(same_mistake(ours, opinion) for opinion in second_opinions):
         return "two mistakes: ours is the one that dynalite reports"
