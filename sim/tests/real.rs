@@ -17,7 +17,7 @@ const SCENARIO: &str = "name: three real nodes lose nothing
 about: Once with a node cut off, and once with one killed.
 cluster: { nodes: 3, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 1ms } }
-workload: { clients: 6, duration: 3s, rate: 100/s, keys: { count: 8 }, mix: { read: 50, write: 50 } }
+workload: { clients: 6, duration: 6s, rate: 100/s, keys: { count: 8 }, mix: { read: 50, write: 50 } }
 faults:
   - { at: 500ms, for: 1s, isolate: { node: n1 } }
   - { at: 2s, crash: { node: n2, power: kept, down: 300ms } }
