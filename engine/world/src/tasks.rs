@@ -22,7 +22,7 @@ pub enum TaskEnd {
 pub trait TaskHandle<T>: Send {
     /// Requests that the task stop at its next await. Cancellation is complete when `join` returns.
     fn cancel(&self);
-    /// Waits for the task to finish.
+    /// Waits for the task to finish. If the future is dropped, the task keeps running.
     fn join(self) -> impl Future<Output = Result<T, TaskEnd>> + Send;
 }
 

@@ -62,6 +62,7 @@ pub(super) type Work<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
 /// A handle to a spawned task.
 pub(super) type Task<T> = async_task::Task<T, Label>;
+pub(super) type FallibleTask<T> = async_task::FallibleTask<T, Label>;
 
 /// Whether an owner's tasks may run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use stormglass_world::{TaskEnd, TaskHandle, Tasks};
 
-use super::executor::{self, Owner, Task};
+use super::executor::{self, FallibleTask, Owner, Task};
 use super::state::{Identity, Shared};
 
 /// A process's tasks.
@@ -73,7 +73,17 @@ impl<T: Send + 'static> TaskHandle<T> for SimulatedTask<T> {
 
     async fn join(mut self) -> Result<T, TaskEnd> {
         let task = self.task.take().expect("a task is joined once");
-        task.fallible().await.ok_or(TaskEnd::Cancelled)
+        let mut joining = Joining(Some(task.fallible()));
+        joining.0.as_mut().expect("only its drop takes the task").await.ok_or(TaskEnd::Cancelled)
+    }
+}
+
+/// Detaches the task when a join is abandoned, as Tokio does. `async_task` would cancel it.
+struct Joining<T>(Option<FallibleTask<T>>);
+
+impl<T> Drop for Joining<T> {
+    fn drop(&mut self) {
+        self.0.take().into_iter().for_each(FallibleTask::detach);
     }
 }
 

@@ -3,12 +3,13 @@
 //! ```text
 //!   now     ──▶ monotonic            spawn  ──▶ join = its result         rng("a") = rng("a")
 //!   sleep   ──▶ never early          cancel ──▶ join = Cancelled          rng("a") ≠ rng("b")
-//!                                    dropped handle: task keeps running
+//!                                    dropped handle or join: task keeps running
 //! ```
 //!
 //! [`conform`] omits [`a_panic_is_reported`], because the simulator's executor aborts the whole run on a panic.
 
-use std::future::pending;
+use std::future::{pending, poll_fn};
+use std::task::Poll;
 use std::time::Duration;
 
 use crate::{Clock, TaskEnd, TaskHandle, Tasks, World};
@@ -20,6 +21,7 @@ pub async fn conform<W: World>(world: &W) {
     a_task_gives_its_result(world.tasks()).await;
     a_cancelled_task_ends_at_its_next_await(world).await;
     a_task_goes_on_without_its_handle(world.tasks()).await;
+    a_task_outlives_an_abandoned_join(world.tasks()).await;
     a_label_names_a_stream(world);
 }
 
@@ -102,6 +104,23 @@ pub async fn a_task_goes_on_without_its_handle<T: Tasks>(tasks: &T) {
     }));
     let _ = start.send(());
     assert_eq!(receiver.await, Ok("done"), "violated: a task keeps running after its handle is dropped");
+}
+
+/// The engine relies on this to finish a write whose caller has timed out.
+async fn a_task_outlives_an_abandoned_join<T: Tasks>(tasks: &T) {
+    let (sender, receiver) = tokio::sync::oneshot::channel();
+    let (start, started) = tokio::sync::oneshot::channel::<()>();
+    let handle = tasks.spawn("conformance: joined for a while", async move {
+        if started.await.is_ok() {
+            let _ = sender.send("done");
+        }
+    });
+    let mut joining = Box::pin(handle.join());
+    let is_waiting = poll_fn(|context| Poll::Ready(joining.as_mut().poll(context).is_pending())).await;
+    assert!(is_waiting, "violated: a join waits for its task");
+    drop(joining);
+    let _ = start.send(());
+    assert_eq!(receiver.await, Ok("done"), "violated: a task keeps running after a join of it is dropped");
 }
 
 /// The same label gives the same stream at any time; different labels give different ones.
