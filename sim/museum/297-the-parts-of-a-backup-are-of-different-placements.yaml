@@ -9,7 +9,7 @@ edits:
   - item: Backups::require_placement
     replace: |-
       && status.epoch == manifest.epoch
-      && group.placement().epoch() == manifest.epoch
+      && placement.epoch() == manifest.epoch
     with: |-
       && status.epoch >= manifest.epoch
   - item: Backups::copy

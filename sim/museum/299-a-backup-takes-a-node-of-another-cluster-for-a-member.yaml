@@ -17,6 +17,6 @@ edits:
       if found.cluster == 0 && cluster != 0
   - item: Backups::require_placement
     replace: |-
-      if agrees { Ok(()) } else { Err(BackupReply::PlacementChanged) }
+      if agrees { Ok(placement) } else { Err(BackupReply::PlacementChanged) }
     with: |-
-      if agrees || self.context.group.as_ref().is_some_and(|group| group.view().status.cluster != manifest.cluster) { Ok(()) } else { Err(BackupReply::PlacementChanged) }
+      if agrees || status.cluster != manifest.cluster { Ok(placement) } else { Err(BackupReply::PlacementChanged) }

@@ -15,6 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::backup::Checkpoint;
+use stormglass_protocol::ring::Placement;
 use stormglass_world::{AnyWorld, Clock, Disk, DiskError, DiskErrorKind, Instant, Tasks, World};
 use tokio::sync::RwLock;
 
@@ -37,8 +38,18 @@ const AGREED: Duration = Duration::from_secs(2);
 /// How often the backup folder is read, to notice what other programs have added or removed.
 const SURVEY_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Why a job ends if the client does not ask for its next stage. This node is not at fault.
-const ABANDONED: &str = "the node timed out waiting for the client";
+/// Why a job ends before its commit.
+enum Interruption {
+    /// The client did not ask for the next stage. This node is not at fault.
+    Abandoned,
+    Reply(BackupReply),
+}
+
+impl From<BackupReply> for Interruption {
+    fn from(reply: BackupReply) -> Self {
+        Self::Reply(reply)
+    }
+}
 
 /// The complete backups in a node's folder.
 #[derive(Debug, Clone, Copy)]
@@ -227,22 +238,28 @@ impl Backups {
 
     async fn run_job(self: Arc<Self>, manifest: Manifest) {
         let id = manifest.id;
-        if let Err(reply) = self.run_stages(manifest).await {
-            match &reply {
-                BackupReply::Failed(reason) if reason == ABANDONED => {
-                    tracing::info!("a cluster backup was abandoned by its client, or failed on another node");
-                }
-                BackupReply::Failed(reason) => tracing::error!("this node's part of a cluster backup failed: {reason}"),
-                _ => {}
+        let reply = match self.run_stages(manifest).await {
+            Ok(()) => return,
+            Err(Interruption::Abandoned) => {
+                tracing::info!("a cluster backup was abandoned by its client, or failed on another node");
+                BackupReply::Failed("the node timed out waiting for the client".to_string())
             }
-            self.with_job(id, |job| job.fail(reply));
-        }
+            Err(Interruption::Reply(reply)) => {
+                if let BackupReply::Failed(reason) = &reply {
+                    tracing::error!("this node's part of a cluster backup failed: {reason}");
+                }
+                reply
+            }
+        };
+        self.with_job(id, |job| job.fail(reply));
     }
 
-    async fn run_stages(&self, manifest: Manifest) -> Result<(), BackupReply> {
+    async fn run_stages(&self, mut manifest: Manifest) -> Result<(), Interruption> {
         let id = manifest.id;
         let number = manifest.number;
-        self.require_placement(&manifest)?;
+        let placement = self.require_placement(&manifest)?;
+        let marked = manifest.mark_degraded(&placement, &self.context.keyspaces());
+        marked.map_err(|error| BackupReply::Failed(error.to_string()))?;
         let checkpoint = self.checkpoint_with_all(&manifest).await?;
         self.require_placement(&manifest)?;
         self.finish_stage(id, Stage::Checkpoint).await?;
@@ -263,26 +280,26 @@ impl Backups {
     }
 
     /// Both the applied metadata and the placement that decides which rows are deleted must be those of the manifest.
-    fn require_placement(&self, manifest: &Manifest) -> Result<(), BackupReply> {
-        let agrees = self.context.group.as_ref().is_some_and(|group| {
-            let status = &group.view().status;
-            status.cluster == manifest.cluster
-                && manifest.nodes.get(&status.node) == Some(&status.disk)
-                && status.epoch == manifest.epoch
-                && group.placement().epoch() == manifest.epoch
-        });
-        if agrees { Ok(()) } else { Err(BackupReply::PlacementChanged) }
+    fn require_placement(&self, manifest: &Manifest) -> Result<Arc<Placement>, BackupReply> {
+        let group = self.context.group.as_ref().ok_or(BackupReply::PlacementChanged)?;
+        let status = &group.view().status;
+        let placement = group.placement();
+        let agrees = status.cluster == manifest.cluster
+            && manifest.nodes.get(&status.node) == Some(&status.disk)
+            && status.epoch == manifest.epoch
+            && placement.epoch() == manifest.epoch;
+        if agrees { Ok(placement) } else { Err(BackupReply::PlacementChanged) }
     }
 
     /// Records that a stage is done, and waits until the client asks for the next one.
-    async fn finish_stage(&self, id: u64, stage: Stage) -> Result<(), BackupReply> {
+    async fn finish_stage(&self, id: u64, stage: Stage) -> Result<(), Interruption> {
         let clock = self.context.world.clock();
         self.with_job(id, |job| job.finish(stage));
         loop {
             match self.with_job(id, |job| (job.is_writing(), job.is_abandoned(clock.now()))) {
                 Some((true, _)) => return Ok(()),
                 Some((false, false)) => clock.sleep_until(clock.now() + POLL).await,
-                _ => return Err(BackupReply::Failed(ABANDONED.to_string())),
+                _ => return Err(Interruption::Abandoned),
             }
         }
     }
