@@ -48,15 +48,6 @@ impl Part {
         format!("{}.{}", self.stem(), if self.is_degraded { "degraded" } else { "done" })
     }
 
-    /// Two attempts at an upload can leave a part with both kinds of marker.
-    pub(crate) fn possible_markers(&self) -> Vec<String> {
-        let mut names = vec![self.marker_name()];
-        if self.is_degraded {
-            names.push(Self { is_degraded: false, ..self.clone() }.marker_name());
-        }
-        names
-    }
-
     pub(crate) fn chunk_prefix(&self) -> String {
         format!("chunks/{:016x}/{}/", self.cluster, self.node)
     }

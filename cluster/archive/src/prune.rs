@@ -63,7 +63,7 @@ async fn remove_before(
         }
     }
     let chunks = unused.len();
-    delete(store, expired.iter().flat_map(|part| part.possible_markers()).collect()).await?;
+    delete(store, expired.iter().map(|part| part.marker_name()).collect()).await?;
     delete(store, unused.into_iter().collect()).await?;
     delete(store, expired.iter().map(|part| part.index_name()).collect()).await?;
     let numbers = expired.iter().map(|part| part.number.to_string()).collect::<Vec<_>>().join(", ");

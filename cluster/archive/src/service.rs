@@ -228,6 +228,7 @@ impl Service {
     async fn survey(&self, store: &dyn Store, catalog: &Catalog, cache: &mut Cache) -> Result<(), Error> {
         let complete = catalog.complete();
         self.status.lock().stored = Some(complete.len());
+        self.status.lock().stored_degraded = Some(complete.iter().filter(|backup| backup.is_degraded()).count());
         if let Some(part) = complete.last().and_then(|backup| backup.parts.values().next())
             && cache.newest != Some(part.id)
         {

@@ -43,7 +43,9 @@ pub struct Report {
     pub failing: BTreeSet<Task>,
     /// The complete backups at the last listing of the store.
     pub stored: Option<usize>,
-    /// The wall time of the newest of them, or of the node's start while it knows of none. `None` without a store.
+    /// How many of them are degraded.
+    pub stored_degraded: Option<usize>,
+    /// The wall time of the newest complete one, or of the node's start while it knows of none. `None` without a store.
     pub stored_micros: Option<u64>,
     /// The size of the chunks that were written to the store.
     pub bytes_uploaded: u64,

@@ -5,7 +5,7 @@ use stormglass_archive::Report;
 
 use super::{Metric, counter, gauge, if_known, label};
 
-pub(super) fn of(report: &Report, now_micros: u64) -> [Metric; 6] {
+pub(super) fn of(report: &Report, now_micros: u64) -> [Metric; 7] {
     let failures = report.failures.iter().map(|(task, count)| (label("task", task.as_str()), *count as f64));
     let failing =
         report.failures.keys().map(|task| (label("task", task.as_str()), f64::from(report.failing.contains(task))));
@@ -25,6 +25,11 @@ pub(super) fn of(report: &Report, now_micros: u64) -> [Metric; 6] {
             "stored_backups",
             "Complete backups of this cluster in the bucket.",
             if_known(report.stored.map(|count| count as f64)),
+        ),
+        gauge(
+            "stored_degraded_backups",
+            "Complete backups in the bucket that may lack writes which a quorum acknowledged.",
+            if_known(report.stored_degraded.map(|count| count as f64)),
         ),
         gauge(
             "stored_backup_age_seconds",
