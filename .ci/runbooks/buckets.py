@@ -260,6 +260,7 @@ def bucket_keeps_the_last_backup_before_two_disks_were_lost(cluster: Cluster) ->
     cluster.start(*nodes[3:])
     wait_until("degraded backups are pruned", lambda: degraded_after_a_gap(store))
     assert "DEGRADED" in cluster.run("cluster backup").text
+    wait_until("the metric counts them", lambda: metric(nodes[0], "stored_degraded_backups") >= KEEP)
 
     (cluster.folder / "spare.yaml").write_text(f"node: n1\ndata: spare\nlisten: {nodes[0].address}\n")
     for node in nodes:
@@ -267,6 +268,14 @@ def bucket_keeps_the_last_backup_before_two_disks_were_lost(cluster: Cluster) ->
     assert "DEGRADED" in cluster.local("backups", store.url, "--verify").text
     restored = cluster.local("cluster", "restore", "spare.yaml", "--backups", store.url).text
     assert f"`--backup {store.complete()[0]['number']}`" in restored, restored
+
+    listed = cluster.local("backups", "data/backups/n1", "--json").values
+    sound, *later = (backup for backup in listed if "degraded" in backup)
+    assert not sound["degraded"] and later and all(backup["degraded"] for backup in later), listed
+    assert f"backup {later[0]['number']} is DEGRADED" in cluster.local("backups", "data/backups/n1").text
+    shutil.rmtree(cluster.folder / "spare")
+    restored = cluster.local("cluster", "restore", "spare.yaml", "--backups", "data/backups").text
+    assert f"`--backup {sound['number']}`" in restored, restored
 
 
 def degraded_after_a_gap(store: Seaweed) -> bool:

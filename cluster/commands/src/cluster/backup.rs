@@ -30,9 +30,7 @@ use crate::error::{Failed, checked};
 use crate::files::{Owners, keep_private};
 use crate::output::{print, say};
 use crate::storage::backup::{defect_of, restore_directory};
-
-pub(super) const DEGRADED: &str =
-    "DEGRADED: it lacks most replicas of some partitions, and may lack acknowledged writes";
+use crate::storage::degraded;
 
 pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCode, Failed> {
     let BackupCluster { without, asked } = backup;
@@ -82,7 +80,7 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
     let number = made.manifest.number;
     let Some(defect) = made.manifest.defect() else {
         if made.manifest.is_degraded() {
-            say(&format!("warning: backup {number} is {DEGRADED}"));
+            degraded::warn(number, None);
         }
         return Ok(ExitCode::SUCCESS);
     };
@@ -148,6 +146,7 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
         warn_of_newer(&nodes, number).await;
     }
     require_one_backup(&nodes, number).await?;
+    degraded::suggest_another(nodes.iter().map(|node| node.backups.clone()), number).await;
     for Restored { config, backups, .. } in &nodes {
         let node = config.node;
         let data = &config.data;

@@ -10,12 +10,13 @@ use stormglass_node::outcome::ErrorCode;
 use stormglass_world::AnyWorld;
 
 use super::arguments::RestoreCluster;
-use super::backup::{DEGRADED, require_empty};
+use super::backup::require_empty;
 use super::restore::Scratch;
 use crate::arguments::load_serve_config;
 use crate::bucket::Bucket;
 use crate::error::Failed;
 use crate::output::say;
+use crate::storage::degraded;
 use crate::storage::stored::{is_pruned, time_text};
 
 pub(super) struct Downloaded {
@@ -124,9 +125,7 @@ fn choose(mut backups: Vec<StoredBackup>, arguments: &RestoreCluster) -> Result<
         ));
     }
     if backup.is_degraded() {
-        let advice =
-            newest_sound.map(|number| format!("; the newest that is not is `--backup {number}`")).unwrap_or_default();
-        say(&format!("warning: backup {} is {DEGRADED}{advice}", backup.number));
+        degraded::warn(backup.number, newest_sound);
     }
     if !backup.is_complete() {
         let StoredBackup { number, nodes, parts, .. } = &backup;

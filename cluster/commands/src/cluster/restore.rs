@@ -30,6 +30,7 @@ use crate::connection::connect;
 use crate::connection::dial;
 use crate::error::{Failed, checked};
 use crate::output::{counted, print, say};
+use crate::storage::degraded;
 
 pub(crate) const HELP: &str = "\
 With CONFIG files, the command recreates the data directories of stopped nodes. Move the old directories away first: nothing is \
@@ -133,6 +134,8 @@ async fn from_folder(arguments: &RestoreCluster, json: bool) -> Result<ExitCode,
     let (world, node) = dial(address).await?;
     let source =
         Source::find(world.disk(), backups, arguments.backup, arguments.allow_incomplete).await.map_err(failed)?;
+    let folders = std::fs::read_dir(backups).into_iter().flatten().flatten().map(|entry| entry.path());
+    degraded::suggest_another(folders, source.number()).await;
     let mut clients = vec![Client::new(world.clone(), node)];
     for _ in 1..online.concurrency {
         clients.push(connect(address).await?);

@@ -15,11 +15,13 @@ use engine::quantity::format_bytes;
 use engine::world::World;
 use engine::world::real::RealWorld;
 use engine::{Db, Options};
+use serde::Serialize;
 use serde_json::json;
 use stormglass_node::backup::{Listed, Manifest, Restored};
 use stormglass_node::outcome::ErrorCode;
 
 use super::arguments::{Backup, Backups, Checkpoint, Restore, Verify};
+use super::degraded;
 use super::overlay::Overlay;
 use crate::bucket::as_url;
 use crate::error::{Failed, checked};
@@ -142,7 +144,7 @@ pub(crate) async fn backups(wanted: &Backups, json: bool) -> Result<ExitCode, Fa
     let is_sound = listed.iter().all(|listed| listed.backup.is_ok());
     for listed in &listed {
         match defect_of(&wanted.backups, listed).await {
-            None => show_backup(listed, json),
+            None => show_backup(listed, degraded::is_marked(&wanted.backups, listed.number).await, json),
             Some(defect) if json => {
                 print(&json!({ "number": listed.number, "complete": false, "error": defect, "code": ErrorCode::InvalidState.as_str() }).to_string())
             }
@@ -188,10 +190,19 @@ pub(crate) async fn restore_directory(
     stormglass_node::backup::restore(world, backups, number, directory).await.map_err(checked)
 }
 
-fn show_backup(listed: &Listed, json: bool) {
+#[derive(Serialize)]
+struct Shown<'a> {
+    #[serde(flatten)]
+    backup: &'a stormglass_node::backup::Backup,
+    degraded: bool,
+}
+
+fn show_backup(listed: &Listed, is_degraded: bool, json: bool) {
     let number = listed.number;
     print(&match &listed.backup {
-        Ok(backup) if json => serde_json::to_string(backup).expect("a backup is serializable"),
+        Ok(backup) if json => {
+            serde_json::to_string(&Shown { backup, degraded: is_degraded }).expect("a backup is serializable")
+        }
         Err(error) if json => {
             json!({ "number": number, "error": error.to_string(), "code": ErrorCode::CorruptData.as_str() }).to_string()
         }
@@ -206,6 +217,9 @@ fn show_backup(listed: &Listed, json: bool) {
             format!("{number:>6}  {made:<20}{sequence:>14}{tables:>8}{bytes:>12}  {metadata}")
         }
     });
+    if is_degraded && !json {
+        degraded::warn(number, None);
+    }
 }
 
 pub(crate) async fn restore(restore: &Restore, json: bool) -> Result<ExitCode, Failed> {

@@ -3,6 +3,7 @@
 
 pub(crate) mod arguments;
 pub(crate) mod backup;
+pub(crate) mod degraded;
 pub(crate) mod inspect;
 pub(crate) mod maintenance;
 mod overlay;
