@@ -40,6 +40,8 @@ pub(super) struct State {
     pub(super) chunks_repeated: u64,
     objects: BTreeMap<String, Bytes>,
     damaged: BTreeSet<String>,
+    /// The objects that were written after their request had failed.
+    pub(super) written_late: BTreeSet<String>,
     /// The parts that have had such a marker.
     degraded: BTreeSet<String>,
     /// The objects of a lost cluster, which nothing may change.
@@ -88,6 +90,11 @@ impl State {
 
     /// The cluster is lost, and later backups are those of another.
     pub(super) fn seal(&mut self) {
+        for (_, name, content) in std::mem::take(&mut self.late) {
+            self.apply(&name, content, false);
+        }
+        self.faults_per_thousand = 0;
+        self.down_until_micros = 0;
         self.sealed = self.objects.keys().cloned().collect();
         self.completed.clear();
     }
@@ -165,6 +172,7 @@ impl Bucket {
         let mut state = self.state();
         let due: Vec<_> = state.late.extract_if(.., |(at, ..)| *at <= now).collect();
         for (_, name, content) in due {
+            state.written_late.extend(content.is_some().then(|| name.clone()));
             state.apply(&name, content, false);
         }
         if now < state.down_until_micros {

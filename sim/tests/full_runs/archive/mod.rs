@@ -1,160 +1,37 @@
 //! Scheduled backups to a failing object store, while nodes crash. `bucket.rs` checks throughout that the kept backups are whole.
 //! Then every disk is erased, and the cluster is restored from the store alone. `ARCHIVE_SEEDS=7..7` replays one seed.
+//! `operations.rs` adds membership changes, rebuilds, wrong clocks, an upgrade and overload.
 
 mod bucket;
+mod nodes;
+mod operations;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use cluster::config::NodeConfig;
+use cluster::backup::Manifest;
+use cluster::client::back_up_cluster;
 use cluster::metadata::CLUSTER_VERSION;
-use cluster::node::Node;
-use stormglass_archive::{Catalog, Connect, Policy, Status, StoredBackup, Task, download};
-use stormglass_client::{Client, Level};
-use stormglass_runtime::{NodeSettings, NodeWorld, SimulatedNode, Simulator, Survival, run_sealed};
-use stormglass_world::any::AnyClusterWorld;
-use stormglass_world::{AnyWorld, ClientId, NodeId, TaskHandle};
+use serde_json::json;
+use stormglass_archive::{Catalog, StoredBackup, Task};
+use stormglass_client::Level;
+use stormglass_runtime::{Simulator, run_sealed};
+use stormglass_world::NodeId;
 
-use self::bucket::{Bucket, FAULTS, Fault};
+use self::bucket::{FAULTS, Fault};
+use self::nodes::Cluster;
 
 const SECOND_MICROS: u64 = 1_000_000;
 const KEEP: usize = 2;
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
+const TIMEOUT: Duration = Duration::from_secs(5);
 
-struct Cluster {
-    simulator: Simulator,
-    machines: BTreeMap<NodeId, SimulatedNode>,
-    bucket: Arc<Bucket>,
-    policy: Policy,
-    connect: Connect,
-    /// Of all nodes together.
-    status: Status,
-    folder: &'static str,
-    client: Client,
-    acknowledged: Vec<String>,
-}
-
-fn value(key: &str) -> String {
-    key.repeat(20)
-}
-
-fn client(simulator: &Simulator, id: u64) -> Client {
-    Client::builder().timeout(Duration::from_secs(1)).in_world(simulator.client(ClientId(id), None), NODES[0], &[])
-}
-
-impl Cluster {
-    async fn form(simulator: Simulator) -> Self {
-        Self::form_with(simulator, NODES.len(), KEEP).await
-    }
-
-    async fn form_with(simulator: Simulator, node_count: usize, keep: usize) -> Self {
-        let bucket = Arc::new(Bucket::new(&simulator));
-        let mut policy = Policy::default();
-        policy.interval = Some(Duration::from_secs(3));
-        policy.keep = Some(keep);
-        policy.store = Some(bucket.clone());
-        policy.chunk_bytes = 1024;
-        let ids = AtomicU64::new(100);
-        let dialler = simulator.clone();
-        let connect: Connect = Arc::new(move |node, _| {
-            let world = dialler.client(ClientId(ids.fetch_add(1, Ordering::Relaxed)), Some(node));
-            Box::pin(std::future::ready(Ok(AnyClusterWorld::new(world))))
-        });
-        let nodes = (1..).map(NodeId).take(node_count);
-        let cluster = Self {
-            machines: nodes.map(|node| (node, simulator.node(node, NodeSettings::default()))).collect(),
-            client: client(&simulator, 1),
-            simulator,
-            bucket,
-            policy,
-            connect,
-            status: Status::default(),
-            folder: "/backups",
-            acknowledged: Vec::new(),
-        };
-        cluster.machines.keys().for_each(|node| cluster.start(*node));
-        cluster.simulator.sleep_micros(5 * SECOND_MICROS).await;
-        cluster
-    }
-
-    fn start(&self, node: NodeId) {
-        let nodes: Vec<String> = self.machines.keys().map(|node| format!("{node}: '{node}:7101'")).collect();
-        let partitions = nodes.len().next_power_of_two();
-        let text = format!("node: {node}\ndata: /data\npartitions: {partitions}\nnodes: {{ {} }}\n", nodes.join(", "));
-        let config = NodeConfig::parse(Path::new("/node.yaml"), &text).unwrap();
-        let policy = self.policy.clone();
-        let connect = self.connect.clone();
-        let status = self.status.clone();
-        let folder = Path::new(self.folder);
-        self.machines[&node].start(async move |world: NodeWorld| {
-            let node = Node::start_at_version(world, config, BTreeMap::new(), CLUSTER_VERSION).await.unwrap();
-            node.keep_backups_in(folder);
-            tokio::join!(node.serve(), stormglass_archive::run(node.erased(), policy, connect, status));
-        });
-    }
-
-    async fn write_for(&mut self, micros: u64) {
-        let end = self.simulator.now_micros() + micros;
-        while self.simulator.now_micros() < end {
-            let key = self.simulator.now_micros().to_string();
-            match self.client.put(&key, value(&key)).level(Level::Quorum).await {
-                Ok(_) => self.acknowledged.push(key),
-                Err(error) => assert!(!error.code.is_caller_error(), "{error}"),
-            }
-            self.simulator.sleep_until_micros(end.min(self.simulator.now_micros() + SECOND_MICROS / 2)).await;
-        }
-    }
-
-    /// Waits until so many more backups have become complete in the store.
-    async fn expect_backups(&self, count: usize, seconds_max: u64) {
-        let completed = || self.bucket.state().completed.len();
-        let wanted = completed() + count;
-        let deadline = self.simulator.now_micros() + seconds_max * SECOND_MICROS;
-        while completed() < wanted {
-            assert!(self.simulator.now_micros() < deadline, "backups have stopped: {:?}", self.status.report());
-            self.simulator.sleep_micros(SECOND_MICROS / 10).await;
-        }
-    }
-
-    fn backups_in_folder(&self, node: NodeId) -> usize {
-        let files = (1..500).map(|number| format!("/backups/{node}/backup-{number:020}.log"));
-        files.filter_map(|file| self.machines[&node].disk().content(Path::new(&file))).count()
-    }
-
-    /// Restores the newest backup that is not degraded.
-    async fn restore_from_nothing(&mut self) {
-        for machine in self.machines.values() {
-            machine.kill();
-            machine.disk().replace(None);
-        }
-        self.bucket.state().seal();
-        let complete = Catalog::read(&*self.bucket, None).await.unwrap().complete();
-        let backup = complete.into_iter().rfind(|backup| !backup.is_degraded()).unwrap();
-        for (node, part) in backup.parts {
-            let bucket = self.bucket.clone();
-            let restoring = self.machines[&node].start(async move |world: NodeWorld| {
-                let folder = Path::new("/download");
-                download(&AnyWorld::new(world.clone()), &*bucket, &part, folder).await.unwrap();
-                cluster::backup::restore(world, folder, None, Path::new("/data")).await.unwrap();
-            });
-            restoring.join().await.unwrap();
-            self.machines[&node].power_loss(Survival::Nothing);
-        }
-        self.policy.keep = Some(KEEP);
-        for node in self.machines.keys() {
-            self.start(*node);
-            self.simulator.sleep_micros(2 * SECOND_MICROS).await;
-        }
-        self.expect_backups(KEEP + 1, 120).await;
-        let client = client(&self.simulator, 2);
-        assert!(self.acknowledged.len() >= 10);
-        for key in &self.acknowledged {
-            assert_eq!(client.get(key).level(Level::Quorum).await.unwrap(), Some(value(key).into()), "{key}");
-        }
-    }
+fn seeds(quick: &str, thorough: &str) -> RangeInclusive<u64> {
+    let seeds = std::env::var("ARCHIVE_SEEDS").unwrap_or_else(|_| crate::quick_or_thorough(quick, thorough).into());
+    let (first, last) = seeds.split_once("..").expect("ARCHIVE_SEEDS is FIRST..LAST");
+    first.parse().unwrap()..=last.parse().unwrap()
 }
 
 /// Returns the faults of the store that occurred.
@@ -165,28 +42,11 @@ async fn run_with_faults(simulator: Simulator) -> BTreeSet<Fault> {
     for _ in 0..10 {
         cluster.write_for(rng.below(10 * SECOND_MICROS)).await;
         let node = *rng.pick(&NODES).unwrap();
-        let micros = rng.below(10 * SECOND_MICROS);
-        match rng.below(4) {
-            0 => cluster.bucket.state().down_until_micros = simulator.now_micros() + micros,
-            1 => cluster.machines[&node].pause(),
-            2 => _ = cluster.machines[&node].kill(),
-            _ => _ = cluster.machines[&node].power_loss(Survival::Random),
-        }
+        let micros = cluster.begin_fault(node, &mut rng);
         cluster.write_for(micros).await;
-        if cluster.machines[&node].is_running() { cluster.machines[&node].resume() } else { cluster.start(node) }
+        cluster.end_fault(node);
     }
-    cluster.bucket.state().faults_per_thousand = 0;
-    simulator.sleep_micros(60 * SECOND_MICROS).await;
-    cluster.expect_backups(KEEP + 1, 20).await;
-
-    let stored = Catalog::read(&*cluster.bucket, None).await.unwrap().backups();
-    assert!(stored.len() <= KEEP + 1, "{stored:?}");
-    assert!(cluster.bucket.state().chunks_deleted > 0);
-    assert_eq!(cluster.bucket.state().orphans(), [""; 0]);
-    for node in NODES {
-        let backups = cluster.backups_in_folder(node);
-        assert!((KEEP..=KEEP + 1).contains(&backups), "{node} has {backups} backups");
-    }
+    cluster.expect_retention(&NODES).await;
     cluster.restore_from_nothing().await;
     cluster.bucket.state().faults.clone()
 }
@@ -194,14 +54,13 @@ async fn run_with_faults(simulator: Simulator) -> BTreeSet<Fault> {
 /// In seed 9, a former leader and its successor begin backups together.
 #[test]
 fn kept_backups_stay_whole_under_faults_and_restore_every_acknowledged_write() {
-    let seeds = std::env::var("ARCHIVE_SEEDS").unwrap_or_else(|_| crate::quick_or_thorough("8..9", "1..300").into());
-    let (first, last) = seeds.split_once("..").expect("ARCHIVE_SEEDS is FIRST..LAST");
+    let seeds = seeds("8..9", "1..300");
     let mut faults = BTreeSet::new();
-    for seed in first.parse::<u64>().unwrap()..=last.parse().unwrap() {
+    for seed in seeds.clone() {
         println!("seed {seed}");
         faults.extend(run_sealed(seed, run_with_faults).value);
     }
-    assert!(first == last || faults == FAULTS.into(), "only {faults:?} occurred");
+    assert!(seeds.count() == 1 || faults == FAULTS.into(), "only {faults:?} occurred");
 }
 
 #[test]
@@ -219,7 +78,7 @@ fn backups_go_on_without_a_dead_node_and_restore_it_too() {
 #[test]
 fn restored_nodes_with_a_shorter_retention_leave_the_backups_of_the_lost_cluster_alone() {
     run_sealed(1, async |simulator| {
-        let mut cluster = Cluster::form_with(simulator, NODES.len(), 10).await;
+        let mut cluster = Cluster::form_with(simulator, NODES.len(), 10, CLUSTER_VERSION).await;
         cluster.write_for(10 * SECOND_MICROS).await;
         cluster.expect_backups(KEEP + 1, 60).await;
         cluster.restore_from_nothing().await;
@@ -228,7 +87,7 @@ fn restored_nodes_with_a_shorter_retention_leave_the_backups_of_the_lost_cluster
 
 /// Five nodes keep their metadata quorum without two, so the schedule goes on. Only those two have some of the writes.
 async fn lose_two_of_five(simulator: Simulator) -> Cluster {
-    let mut cluster = Cluster::form_with(simulator, 5, KEEP).await;
+    let mut cluster = Cluster::form_with(simulator, 5, KEEP, CLUSTER_VERSION).await;
     cluster.machines[&NodeId(3)].kill();
     cluster.write_for(15 * SECOND_MICROS).await;
     cluster.expect_backups(2, 60).await;
@@ -254,6 +113,59 @@ fn backups_of_nodes_that_lost_their_disks_do_not_displace_the_last_one_with_thei
     for seed in 1..=crate::quick_or_thorough(1, 20) {
         run_sealed(seed, run);
     }
+}
+
+/// Drives a backup like `earlier` with the requests of 0.1.4, whose manifest has no `is_degraded`.
+async fn back_up_as_released_client(cluster: &Cluster, earlier: &Manifest, number: u32) {
+    let id = u64::from(number);
+    let mut manifest = json!(earlier);
+    manifest["id"] = json!(id);
+    manifest["number"] = json!(number);
+    manifest["coverage"][0].as_object_mut().unwrap().remove("is_degraded").unwrap();
+    let checkpoint = json!({ "backup_checkpoint": { "manifest": manifest } });
+    for step in [checkpoint, json!({ "backup_copy": { "id": id } }), json!({ "backup_commit": { "id": id } })] {
+        let mut replies = Vec::new();
+        while replies != vec![json!("done"); cluster.machines.len()] {
+            replies.clear();
+            for node in cluster.machines.keys() {
+                let request = serde_json::from_str(&step.to_string()).unwrap();
+                let (reply, _) = cluster.connect(*node).await.requester().backup_step(request, TIMEOUT).await.unwrap();
+                replies.push(json!(reply));
+            }
+            assert!(replies.iter().all(|reply| reply == "done" || reply == "working"), "{replies:?}");
+        }
+    }
+}
+
+#[test]
+fn nodes_mark_the_backup_of_a_released_client_as_degraded() {
+    run_sealed(1, async |simulator| {
+        let mut cluster = lose_two_of_five(simulator).await;
+        let interval = cluster.policy.interval.take();
+        let mut clients = BTreeMap::new();
+        for (node, machine) in &cluster.machines {
+            machine.kill();
+            if node.0 >= 4 {
+                machine.disk().replace(None);
+            }
+            cluster.start(*node);
+            clients.insert(*node, cluster.connect(*node).await);
+        }
+        cluster.simulator.sleep_micros(30 * SECOND_MICROS).await;
+        let id = Catalog::read(&*cluster.bucket, None).await.unwrap().complete()[0].cluster;
+        let earlier = back_up_cluster(id, &mut clients, &[], TIMEOUT, |_, _| ()).await.unwrap().manifest;
+        cluster.expect_backups(1, 60).await;
+        for number in (earlier.number + 1..).take(KEEP) {
+            back_up_as_released_client(&cluster, &earlier, number).await;
+            cluster.expect_backups(1, 60).await;
+        }
+        cluster.simulator.sleep_micros(40 * SECOND_MICROS).await;
+        let stored = Catalog::read(&*cluster.bucket, None).await.unwrap().complete();
+        assert_eq!(stored.iter().map(StoredBackup::is_degraded).collect::<Vec<_>>(), [false, true, true]);
+        assert_eq!(cluster.status.report().stored_degraded, Some(KEEP));
+        cluster.policy.interval = interval;
+        cluster.restore_from_nothing().await;
+    });
 }
 
 #[test]
