@@ -120,9 +120,11 @@ use crate::world::{
 const OVERTIME_MICROS: u64 = 24 * 3_600_000_000;
 const GENERATED_OVERTIME_MICROS: u64 = 2 * 3_600_000_000;
 
-/// A received frame that is held for this long is suspect. It is watched for the longest timeout of a node's own requests.
+/// A received frame that is held for this long is suspect. It is watched for the longest timeout of a node's own requests, which is
+/// that of a step of background work.
 const FRAME_MICROS: u64 = 3_000_000;
-const OWN_REQUEST_MICROS: u64 = 5_000_000;
+const FRAME_POLL_MICROS: u64 = 5_000_000;
+const OWN_REQUEST_MICROS: u64 = 60_000_000;
 
 /// A run's virtual time so far, for progress displays.
 pub type Progress = Arc<AtomicU64>;
@@ -378,6 +380,16 @@ fn judged(plan: &Scenario, seed: u64, watch: StopWatch, mut sealed: Sealed<Obser
 #[doc(hidden)]
 pub const FAULTS: &str = "faults";
 
+/// Reports a frame that a node still holds after every request that may be using it has ended.
+async fn check_frames(simulator: &Simulator) {
+    let long_ago = simulator.now_micros().saturating_sub(FRAME_MICROS);
+    let deadline = simulator.now_micros() + OWN_REQUEST_MICROS;
+    while simulator.holds_frames(long_ago) && simulator.now_micros() < deadline {
+        simulator.sleep_micros(FRAME_POLL_MICROS).await;
+    }
+    simulator.check_frames_released(long_ago);
+}
+
 async fn observe(
     simulator: Simulator,
     plan: Scenario,
@@ -462,10 +474,8 @@ async fn observe(
     let components = components.finish(&simulator, is_whole).await;
     let answers = monitoring::finish(asking, is_whole, &load).await;
     let access = access::finish(administration, is_whole).await;
-    let long_ago = simulator.now_micros().saturating_sub(FRAME_MICROS);
-    if is_whole && simulator.holds_frames(long_ago) {
-        simulator.sleep_micros(OWN_REQUEST_MICROS).await;
-        simulator.check_frames_released(long_ago);
+    if is_whole {
+        check_frames(&simulator).await;
     }
     let mut observed = Observed {
         access,
