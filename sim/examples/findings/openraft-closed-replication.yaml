@@ -1,6 +1,6 @@
 # n1 sends a snapshot to a replication task that has just ended at a higher vote, and stops for good.
 name: closed-replication
-seed: 949
+seed: 6
 cluster: { nodes: 6 }
 network: { latency: { median: 100us, p99: 100us }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 1ms, p99: 10ms } }

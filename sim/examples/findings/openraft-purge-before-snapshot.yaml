@@ -1,6 +1,6 @@
 # n1 purges its log for a received snapshot, and is killed before it has stored that snapshot.
 name: purge-before-snapshot
-seed: 70
+seed: 21
 cluster: { nodes: 4 }
 network: { latency: { median: 10ms, p99: 50ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 10ms, p99: 50ms } }
