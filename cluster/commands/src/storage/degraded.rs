@@ -1,4 +1,5 @@
 //! Warns of degraded backups, and finds the last sound one in the folders of nodes.
+//! The nodes set the mark in each manifest. Nothing here refuses a degraded backup, which may be the only one.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
