@@ -176,7 +176,7 @@ impl Cluster {
         assert!(self.bucket.state().chunks_deleted > 0);
         let state = self.bucket.state();
         for orphan in state.orphans() {
-            // Nobody looks for the chunks of a former member once its last part is pruned. Only a test's retention is shorter than a delay.
+            // Members stop listing a former member's chunks once its last part is pruned. Here a request's delay can exceed the retention.
             let is_of_member = members.iter().any(|node| orphan.contains(&format!("/{node}/")));
             assert!(!is_of_member && state.written_late.contains(orphan), "no index names {orphan}");
         }
