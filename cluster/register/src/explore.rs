@@ -318,9 +318,9 @@ const PER_KEY_IN_TWO_EPOCHS: &[Role] = &[per_key(1, &[20]), Role { epoch: 2, ..p
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the variable sizes the test")]
 fn no_chosen_write_is_lost_in_any_order_of_events() {
-    let mut scopes = vec![TAKEOVER, BESIDE_PER_KEY, NEW_EPOCH];
+    let mut scopes = vec![TAKEOVER, NEW_EPOCH];
     if std::env::var_os("THOROUGH").is_some() {
-        scopes.extend([THREE_WAYS, THREE_LEADERS, THREE_EPOCHS]);
+        scopes.extend([BESIDE_PER_KEY, THREE_WAYS, THREE_LEADERS, THREE_EPOCHS]);
     }
     for roles in scopes {
         let (states, successions) = Model { roles, second: Second::ClusterWide, left_out: None }
