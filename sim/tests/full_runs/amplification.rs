@@ -2,7 +2,7 @@
 //! uses more data and more strategies.
 
 use engine::compaction::{Strategy, Tiered};
-use sim::amplify::compare::{Case, compare};
+use sim::amplify::compare::{Case, cases, compare};
 use sim::amplify::{Config, Distribution, Habits, Load, Workload, facts, odds};
 
 #[test]
@@ -41,4 +41,13 @@ fn what_the_model_writes_and_keeps_is_what_the_engine_does() {
     let compared = compare(&case, 1).expect("the engine runs");
     let off = (compared.writes_off(), compared.space_off());
     assert!(off.0.abs() < 0.1 && off.1.abs() < 0.1, "{off:?}: {compared:?}");
+}
+
+/// A model that runs one compaction at a time writes 15% too little here.
+#[test]
+fn the_model_counts_what_concurrent_compactions_add() {
+    let is_wanted = |case: &Case| (case.strategy_name, case.workload_name) == ("leveled 10", "uniform");
+    let case = cases().into_iter().find(is_wanted).expect("the case is validated");
+    let compared = compare(&case, 1).expect("the engine runs");
+    assert!(compared.write_amplification.1 > 11.0 && compared.writes_off().abs() < 0.1, "{compared:?}");
 }

@@ -182,11 +182,11 @@ fn explain(seed: u64) {
     );
 }
 
-/// Asks `storm amplify`.
+/// Asks `storm amplify`, for one compaction at a time, as RocksDB runs them by default.
 fn foretold(storm: &Path, setting: &Setting, folder: &Path) -> Result<Bytes, Failure> {
     let config = format!(
         "workload: {{ keys: {KEYS}, key_bytes: 16, value_bytes: {VALUE_BYTES}, overwrites: {OVERWRITES} }}\n\
-         engine: {{ memtable: 1MiB, strategy: {{ {} }} }}\n",
+         engine: {{ memtable: 1MiB, compactions: 1, strategy: {{ {} }} }}\n",
         setting.strategy
     );
     let path = folder.join("config.yaml");

@@ -7,8 +7,8 @@
 //!
 //! The last four cases are held out: the model was not tuned on them.
 
-use engine::Error;
 use engine::compaction::Strategy;
+use engine::{Error, Options};
 
 use super::config::{lazy_leveled, leveled, tiered};
 use super::contents::Habits;
@@ -91,7 +91,8 @@ pub fn cases() -> Vec<Case> {
 
 /// Runs a case in the model and in the engine.
 pub fn compare(case: &Case, seed: u64) -> Result<Comparison, Error> {
-    let options = real::options(case.strategy.clone(), MEMTABLE_BYTES);
+    let compaction_jobs = Options::default().compaction_jobs;
+    let options = Options { compaction_jobs, ..real::options(case.strategy.clone(), MEMTABLE_BYTES) };
     let measures = real::measure(&case.workload, &options)?;
     let model = simulate(&case.workload, &options, &measures);
     let engine = real::run(&case.workload, &options, seed)?;

@@ -153,7 +153,7 @@ impl Machine<'_> {
         for memtable in std::mem::take(&mut self.frozen) {
             self.tree.flush(memtable);
         }
-        self.tree.settle();
+        self.tree.settle(self.options.compaction_jobs);
     }
 
     /// The admitted write rate for an offered rate.

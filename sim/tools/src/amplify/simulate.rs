@@ -79,7 +79,7 @@ fn run(mut loading: Loading<'_>, options: &Options) -> Outcome {
     while let Some(memtable) = loading.next_memtable(&tree) {
         tree.now_micros += memtable.writes * 1_000_000 / workload.rate;
         tree.flush(memtable);
-        tree.settle();
+        tree.settle(options.compaction_jobs);
     }
     outcome(workload, tree)
 }

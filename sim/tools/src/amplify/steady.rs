@@ -57,7 +57,7 @@ pub fn steady(strategy: Strategy, memtables: u64, times: u64) -> Steady {
     let begins = 2 * memtables;
     while let Some(memtable) = loading.next_memtable(&tree) {
         tree.flush(memtable);
-        tree.settle();
+        tree.settle(1);
         arrived += 1;
         let last = tree.shape.depth() - 1;
         let written = tree.traffic.iter().filter(|(way, _)| way.to == last);

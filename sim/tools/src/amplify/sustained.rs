@@ -105,7 +105,7 @@ pub fn sustained(
         writes += memtable.writes;
         tree.now_micros += memtable.writes * 1_000_000 / workload.rate;
         tree.flush(memtable);
-        tree.settle();
+        tree.settle(options.compaction_jobs);
         if is_measured {
             measured_writes += memtable.writes;
             samples += 1.0;

@@ -130,9 +130,21 @@ impl Tree {
         self.change(&Edit::flush(tables));
     }
 
-    /// Runs all pending compactions serially.
-    pub(super) fn settle(&mut self) {
-        while let Some(job) = self.begin() {
+    /// Runs all pending compactions, `jobs` at a time and at equal speeds. Concurrent jobs cannot take neighbouring tables, so they
+    /// drain a level unevenly and write more.
+    pub(super) fn settle(&mut self, jobs: usize) {
+        // Each job with the work that every running job has done when it ends.
+        let mut running: Vec<(u64, Running)> = Vec::new();
+        let mut done_bytes = 0;
+        loop {
+            while running.len() < jobs.max(1)
+                && let Some(job) = self.begin()
+            {
+                running.push((done_bytes + job.work_bytes(), job));
+            }
+            let Some(first) = (0..running.len()).min_by_key(|place| running[*place].0) else { return };
+            let (end_bytes, job) = running.remove(first);
+            done_bytes = end_bytes;
             self.finish(job);
         }
     }
