@@ -130,11 +130,14 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
     let change = async |command: Command| -> Result<(), Failed> {
         Ok(connect(&group).await?.metadata(&Request::Change(command), PATIENCE).await.map(drop)?)
     };
+    let topology = async || Ok::<_, Failed>(connect(&group).await?.topology(ANSWER, false).await?);
     let evenly = Command::Balance(Balance { evenly: true, is_paused: false });
     let mut copied = (0, 0);
     for (phase, joins, leaves) in
         [("n6 and n7 join", &[6, 7][..], None), ("n2 is drained", &[], Some(2)), ("n3 dies, n8 for it", &[8], Some(3))]
     {
+        // A drain begins to move data at once.
+        let before = topology().await?;
         if leaves == Some(3) {
             nodes.kill(NodeId(3));
         }
@@ -150,20 +153,17 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
             change(Command::DrainNode { node: NodeId(node) }).await?;
             shared.asked.lock().unwrap_or_else(PoisonError::into_inner).retain(|asked| *asked != NodeId(node));
         }
-        let before = connect(&group).await?.topology(ANSWER, false).await?;
         let started = Instant::now();
         drop(shared.seen());
         change(evenly.clone()).await?;
-        let after = loop {
-            let metadata = connect(&group).await?.topology(ANSWER, false).await?;
-            if !metadata.balance().evenly {
-                break metadata;
-            }
+        while topology().await?.balance().evenly {
             if started.elapsed() > PATIENCE * 10 {
                 return Err(Failed::check(format!("{phase}: data still moves after {:?}", started.elapsed())));
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
-        };
+        }
+        // A topology's placement is read before its balance, so the last one may lack the last step.
+        let after = topology().await?;
         let moved = (arrived(&before, &after), least(&before, &after));
         copied = (copied.0 + moved.0, copied.1 + moved.1);
         missing += tell(&table, phase, started.elapsed().as_secs_f64(), moved, shared.seen());
@@ -177,7 +177,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
         missing += writer.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))?;
     }
     missing += count_missing(arguments, &shared, json).await?;
-    let placement = connect(&group).await?.topology(ANSWER, false).await?;
+    let placement = topology().await?;
     let held: Vec<usize> = placement.planned(Balance::default()).nodes.values().map(|node| node.held).collect();
     let share = held.iter().sum::<usize>() as f64 / held.len() as f64;
     let off = held.iter().map(|held| (*held as f64 / share - 1.0).abs()).fold(0.0, f64::max);

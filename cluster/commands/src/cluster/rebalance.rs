@@ -15,7 +15,7 @@ use engine::quantity::format_bytes;
 use indicatif::{HumanDuration, ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use stormglass_node::client::Client;
-use stormglass_node::metadata::{Balance, Command, Planned, Request, command};
+use stormglass_node::metadata::{Balance, Command, Metadata, Planned, Request, command};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
@@ -229,14 +229,16 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
     let mut last_progress = Instant::now();
     let mut last_line = Instant::now();
     loop {
-        let metadata = client.topology(asked.timeout, false).await?;
+        let mut metadata = client.topology(asked.timeout, false).await?;
+        if !is_moving_data(&metadata) {
+            // The placement is read before the balance, so it may lack the last step.
+            metadata = client.topology(asked.timeout, false).await?;
+        }
         let balance = metadata.balance();
         let planned = metadata.planned(Balance { evenly: true, is_paused: false });
         let left: usize = planned.nodes.values().map(|node| node.arrive).sum();
         most = most.max(left);
-        let owners = metadata.plan().map_or(&[][..], |plan| &plan.nodes);
-        let is_draining = metadata.members().iter().any(|(node, member)| member.is_draining && owners.contains(node));
-        if balance.is_paused || !(balance.evenly || is_draining) {
+        if !is_moving_data(&metadata) {
             bar.finish_and_clear();
             let held: Vec<String> =
                 planned.nodes.iter().map(|(node, planned)| format!("{node} {}", planned.held)).collect();
@@ -270,6 +272,14 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
         }
         tokio::time::sleep(LOOK).await;
     }
+}
+
+/// Whether a rebalance or a drain is unfinished, and not paused.
+fn is_moving_data(metadata: &Metadata) -> bool {
+    let balance = metadata.balance();
+    let owners = metadata.plan().map_or(&[][..], |plan| &plan.nodes);
+    let is_draining = metadata.members().iter().any(|(node, member)| member.is_draining && owners.contains(node));
+    !balance.is_paused && (balance.evenly || is_draining)
 }
 
 /// Warns if data movement is paused, because a drain then makes no progress.
