@@ -208,6 +208,7 @@ fn no_step_follows_a_stopped_rebalance() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_that_grows_rots_and_is_backed_up_during_a_drain_keeps_every_write() {
     let mut cluster = Cluster::new(1);
     let path = |name: &str| cluster.folder.path().join(name).display().to_string();

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::support::{ClusterFiles, skip, stormglass, wait_until};
+use crate::support::{ClusterFiles, quick_or_thorough, skip, stormglass, wait_until};
 
 #[test]
 fn every_kind_of_keyspace_serves_more_bytes_than_the_receive_budget() {
@@ -20,13 +20,14 @@ fn every_kind_of_keyspace_serves_more_bytes_than_the_receive_budget() {
         serde_json::from_str::<Value>(&printed.out).unwrap()
     };
     wait_until("the cluster serves", || ask("scan --consistency all").code == 0);
-    for (name, options) in [
+    let kinds = [
         ("plain", "--conflict lww"),
         ("siblings", "--conflict siblings"),
         ("registers", "--conflict linearizable"),
         ("documents", "--kind document"),
         ("cells", "--kind wide --family f"),
-    ] {
+    ];
+    for (name, options) in kinds.into_iter().step_by(quick_or_thorough(3, 1)) {
         run(format!("keyspace create {name} {options}"));
         let (bench, ledger) = (format!("bench --keyspace {name}"), folder.path().join(name).display().to_string());
         let load = run(format!("{bench} --keys 0 --clients 2 --operations 40 --value-bytes 1000000 --acked {ledger}"));

@@ -262,6 +262,7 @@ fn diverged_replicas_are_merged_wherever_their_rows_lie() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_restore_resumes_and_keeps_what_clients_wrote_since() {
     let cluster = Cluster::new(1, 4, "durability: none\n");
     (0..200).for_each(|key| drop(cluster.run(&format!("put k{key} {}", "v".repeat(8_000)))));

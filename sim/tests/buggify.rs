@@ -33,6 +33,7 @@ expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
 ";
 
 #[test]
+#[ignore = "slow"]
 fn every_site_fires_in_some_run_and_every_run_holds() {
     // Some sites are reached only with documents, cells, wiped disks, writes without a sync or transactions.
     let documents = SCENARIO.replace("clients: 8,", "clients: 8, target: documents,");

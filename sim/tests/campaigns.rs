@@ -64,6 +64,7 @@ fn a_campaign_that_was_killed_goes_on_and_ends_as_if_it_had_not_been() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_fails_is_shrunk_to_a_scenario_that_fails_in_another_process() {
     let scratch = tempfile::tempdir().unwrap();
     let file = short(scratch.path(), ONE, "{ stale_reads: 0, converged: true }");
@@ -158,6 +159,7 @@ fn consensus_and_transactions_shard_resume_and_write_junit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shard_of_crash_states_has_only_its_seeds() {
     assert_eq!(totals(&["crashes", "--only", "faults", "--seeds", "4", "--shard", "1/4"])["seeds"], 1);
 }

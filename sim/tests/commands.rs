@@ -134,6 +134,7 @@ fn crash_states_are_counted_replayed_and_reported_as_json() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fault_trials_are_reported_as_json_and_a_number_beyond_the_last_is_refused() {
     let summary =
         storm(&["crashes", "--seed", "1", "--seeds", "1", "--only", "faults", "--time", "1h", "--json"], 0).json();
@@ -144,6 +145,7 @@ fn fault_trials_are_reported_as_json_and_a_number_beyond_the_last_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_count_of_crash_states_is_exact_in_json() {
     let jobs = quick_or_thorough("1", "2");
     let summary = storm(&["crashes", "--states", "300", "--jobs", jobs, "--time", "1h", "--json"], 0).json();

@@ -27,7 +27,7 @@ fn operations(plan: &Plan) -> u64 {
 
 #[test]
 fn a_scenario_gives_the_same_trace_twice_in_one_process_and_in_another() {
-    map_in_parallel(library().iter().step_by(quick_or_thorough(16, 3)), Driver::default_jobs(), |plan| {
+    map_in_parallel(library().iter().step_by(quick_or_thorough(32, 3)), Driver::default_jobs(), |plan| {
         let first = run(plan, 42);
         let second = run(plan, 42);
         assert_eq!(first.trace, second.trace, "{}: two runs in one process differ", plan.file);

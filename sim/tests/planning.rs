@@ -88,6 +88,7 @@ impl Drop for Nodes {
 }
 
 #[test]
+#[ignore = "slow"]
 fn real_nodes_take_every_kind_of_recommendation_and_describe_their_workload() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();

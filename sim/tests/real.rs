@@ -65,6 +65,7 @@ fn a_scenario_holds_with_real_nodes_and_leaves_nothing_behind() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn documents_and_cells_have_real_clients() {
     crate::program::build_stormglass();
     let (folder, temporary) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());

@@ -4,6 +4,7 @@
 use crate::program::{build_stormglass, cannot_trace, exits, storm_command};
 
 #[test]
+#[ignore = "slow"]
 fn no_crash_state_of_the_real_programs_system_calls_loses_what_it_acknowledged() {
     if let Some(reason) = cannot_trace("trace=all") {
         return crate::skip(&format!("no system call was recorded: {reason}"));

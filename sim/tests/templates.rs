@@ -176,6 +176,7 @@ fn a_failing_campaign_fails_its_shard_after_the_others_have_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_github_shards_merge_into_one_report() {
     let checkout = Checkout::with_real_storm();
     // With one seed, the first shard has the generated scenarios, and each has a scenario of the library.

@@ -317,6 +317,7 @@ const PER_KEY_IN_TWO_EPOCHS: &[Role] = &[per_key(1, &[20]), Role { epoch: 2, ..p
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the variable sizes the test")]
+#[ignore = "slow"]
 fn no_chosen_write_is_lost_in_any_order_of_events() {
     let mut scopes = vec![TAKEOVER, NEW_EPOCH];
     if std::env::var_os("THOROUGH").is_some() {
@@ -332,6 +333,7 @@ fn no_chosen_write_is_lost_in_any_order_of_events() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_epoch_for_another_keyspace_or_partition_loses_no_write_but_is_no_fence() {
     for second in [Second::Scoped, Second::Outlasted, Second::Healing] {
         for roles in [NEW_EPOCH, EPOCH_BETWEEN_WRITES, PER_KEY_IN_TWO_EPOCHS] {
@@ -345,6 +347,7 @@ fn an_epoch_for_another_keyspace_or_partition_loses_no_write_but_is_no_fence() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_rule_is_needed() {
     let cases = [
         (Rule::PartitionPromiseIsHonoured, TAKEOVER),

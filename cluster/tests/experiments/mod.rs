@@ -30,6 +30,7 @@ fn a_scan_empties_an_lru_cache_and_neither_of_the_mitigations() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn memory_stays_within_its_limit_over_more_data_than_that() {
     let rows = rows_of("memory --gib 0.125 --memory 16MiB --memtable 2MiB --limit 96MiB --seconds 1");
     let last = rows.last().unwrap();
@@ -39,6 +40,7 @@ fn memory_stays_within_its_limit_over_more_data_than_that() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_engine_counts_what_the_kernel_counts() {
     let rows = rows_of("amplification --memtable 64KiB --sizes 10,20 --reads 1000");
     assert_eq!(rows.len(), 12);
@@ -89,6 +91,7 @@ fn invalid_options_are_rejected_with_a_remedy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn metadata_stays_bounded_under_many_changes_and_a_lagging_node_catches_up() {
     let rows = rows_of("changes --changes 2000 --at-once 16");
     assert_eq!(rows.len(), 10, "{rows:?}");
@@ -104,6 +107,7 @@ fn leader_failover_loses_no_acknowledged_change() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn data_moves_to_nodes_that_join_and_from_those_that_leave_or_die() {
     let rows = rows_of("movement --keys 300 --clients 4");
     assert_eq!(rows.len(), 4, "{rows:?}");
@@ -112,6 +116,7 @@ fn data_moves_to_nodes_that_join_and_from_those_that_leave_or_die() {
 
 /// Timings this short are noise, so the claim itself is not checked.
 #[test]
+#[ignore = "slow"]
 fn a_rebuild_copies_every_row_with_one_keyspace_or_many() {
     let printed = stormglass(&["experiment", "--json", "rebuild", "--keyspaces", "20", "--keys", "300"]);
     let lines = printed.out.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());

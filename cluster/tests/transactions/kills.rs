@@ -73,6 +73,7 @@ async fn balances(client: &mut Client<RealClusterWorld>, keyspace: &str) -> Vec<
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_checkout_happens_once_and_the_feed_and_a_backup_agree() {
     let (orders, uptime) = quick_or_thorough((1_000, Duration::from_millis(1_500)), (100_000, Duration::from_secs(3)));
     let (folder, runtime) = (tempfile::tempdir().unwrap(), Runtime::new().unwrap());

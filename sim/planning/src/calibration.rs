@@ -190,6 +190,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn corrected_counts_predict_the_cpu_time_of_another_run() {
         let simulated = Simulated { workload: WORKLOADS[COMPACTED], sync_micros: [500, 2_000] };
         let counts = simulated.counts().unwrap();

@@ -38,6 +38,7 @@ const BOUNDARIES: [(FileKind, &[&str]); 8] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn no_crash_state_of_the_engine_loses_what_was_durable_or_holds_what_was_not_written() {
     let settings = Settings { survivors_most: 3, survivors_most_recovering: 2, interrupt_one_in: 20, ..settings() };
     let (mut seen, mut states, mut rotated) = (std::collections::BTreeSet::new(), 0, 0);

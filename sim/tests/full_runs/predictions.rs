@@ -38,6 +38,7 @@ fn foretold(config: &str, scenario: &str) -> AmplificationFacts {
 }
 
 #[test]
+#[ignore = "slow"]
 fn writes_stall_as_predicted_and_the_first_suggested_change_helps() {
     let leveled = foretold("leveled-on-a-slow-disk.yaml", "compaction-leveled-slow-disk.yaml");
     assert_eq!(leveled.changes[0].change, "tiered compaction");

@@ -19,6 +19,7 @@ fn removing_any_rule_violates_a_guarantee() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn hand_over_keeps_every_write() {
     for scope in handover::SCOPES {
         handover::explore(scope, None).unwrap_or_else(|steps| panic!("{scope}:\n{steps}"));

@@ -7,7 +7,7 @@
 //!   play     runs both, comparing each step's reads and the final state
 //! ```
 //!
-//! `MODEL_CASES=5000 cargo test -p engine` runs more than the default 512 cases.
+//! `MODEL_CASES=5000 cargo test -p engine` runs more than the default 128 cases, or 512 with `THOROUGH`.
 
 pub(crate) mod oracle;
 mod play;
@@ -19,7 +19,8 @@ use proptest::prelude::*;
 use crate::support::run;
 
 fn cases() -> u32 {
-    std::env::var("MODEL_CASES").ok().and_then(|cases| cases.parse().ok()).unwrap_or(512)
+    let default = if std::env::var_os("THOROUGH").is_some() { 512 } else { 128 };
+    std::env::var("MODEL_CASES").ok().and_then(|cases| cases.parse().ok()).unwrap_or(default)
 }
 
 proptest! {

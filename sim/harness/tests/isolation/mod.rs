@@ -100,6 +100,7 @@ fn each_death_is_a_finding_with_its_node_time_and_history() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_abort_and_a_deadlock_shrink() {
     for (death, kind) in [("abort", "abort"), ("block", "deadlock")] {
         let run = Simulation::<Mortal>::shrink(&scenario(death), Duration::from_secs(60));

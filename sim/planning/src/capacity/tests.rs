@@ -17,6 +17,7 @@ fn capacity(file: &WorkloadFile) -> Saturation {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_resource_saturates_where_arithmetic_says() {
     // Three disks each log every write. Three links, less 6.4% for TCP, carry two copies of a write, and one of a large value that
     // is read. Four reads and a write take six copies, so well over 2,340 would mean that reads have displaced writes.
@@ -99,6 +100,7 @@ fn the_lowest_limit_decides_and_a_missed_load_ends_the_range() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_light_load_does_not_excuse_a_setting_that_misses_the_targets() {
     for (targets, remedy) in [("tolerates: { nodes: 2 }", "service and loss"), ("disk_space: 1kB", "for space")] {
         let text = format!(

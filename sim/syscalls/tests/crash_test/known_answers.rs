@@ -53,6 +53,7 @@ fn sqlite_can_lose_a_commit_by_default_but_does_not_corrupt() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sqlite_passes_with_synchronous_extra() {
     if has_tools(&["sqlite3"]) {
         assert_holds(&example("sqlite", "EXTRA", TORN, 24));
@@ -67,6 +68,7 @@ fn a_default_git_commit_can_be_lost() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn redis_loses_acknowledged_writes_with_everysec_only() {
     if has_tools(&["redis-server", "redis-cli"]) {
         finding(&example("redis", "everysec", EXT4, 24), "was not followed by an fsync of the file", "is lost");

@@ -68,6 +68,7 @@ fn verdicts_are_those_of_trying_every_order() {
     for (seed, scribble, histories) in
         [(21, Scribble::UNIQUE, 20_000), (22, few_values, 20_000), (25, many_unknowns, 40_000)]
     {
+        let histories = if std::env::var_os("THOROUGH").is_some() { histories } else { histories / 4 };
         let mut rng = Rng::from_seed(seed);
         let mut verdicts = [0, 0];
         for _ in 0..histories {

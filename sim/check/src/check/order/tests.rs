@@ -250,9 +250,10 @@ fn a_failed_cas_constrains_the_state_only_on_request() {
 
 #[test]
 fn histories_of_real_objects_hold_and_what_is_planted_is_found_where_it_is() {
+    let operations = if std::env::var_os("THOROUGH").is_some() { 4_000 } else { 1_000 };
     for model in ModelName::ALL {
         for (seed, format) in [(1, Format::Edn), (2, Format::JsonLines)] {
-            let usual = Specification { operations: 4_000, keys: 4, seed, format, ..Specification::usual(model) };
+            let usual = Specification { operations, keys: 4, seed, format, ..Specification::usual(model) };
             let bounds = Bounds { memory_bytes: BYTES, jobs: 2 };
             let judged = judge(&drawn(&usual).0, &bounds);
             assert_eq!((judged.failed_keys.len(), judged.undecided.as_slice()), (0, [].as_slice()), "{model}");

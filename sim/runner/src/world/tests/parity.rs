@@ -118,7 +118,8 @@ fn the_same_calls_give_the_same_answers_on_the_real_disk_and_on_both_simulated_o
     let runtime = runtime_with_one_io_thread();
     let asked = std::env::var_os("PROPTEST_CASES").is_some();
     let config = Config { failure_persistence: None, ..Config::default() };
-    let config = if asked { config } else { Config { cases: SEQUENCES, ..config } };
+    let cases = if std::env::var_os("THOROUGH").is_some() { SEQUENCES } else { SEQUENCES / 4 };
+    let config = if asked { config } else { Config { cases, ..config } };
     let mut runner = TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha));
     let seen = std::cell::RefCell::new(std::collections::BTreeMap::<String, u64>::new());
     let sequences = vec(prop_oneof![of_names(), of_handles()], 0..=2 * CALLS);

@@ -156,7 +156,7 @@ impl<'h> Search<'h> {
 /// version-order inference or search.
 fn compare(seeds: u64, generate: impl Fn(u64) -> TransactionHistory) -> u32 {
     let (mut outcomes, mut searched) = (BTreeMap::new(), 0);
-    for seed in 0..seeds {
+    for seed in 0..seeds / reduction() {
         let history = generate(seed);
         let allows = |level: &Level| {
             Search { history: &history, order: level.order, tried: RefCell::default() }.allows(level.isolation)
@@ -178,8 +178,13 @@ fn compare(seeds: u64, generate: impl Fn(u64) -> TransactionHistory) -> u32 {
             searched += u32::from(report.anomalies.iter().any(|one| one.explanation.contains("explains the reads")));
         }
     }
-    assert!(outcomes.len() == 12 && outcomes.values().all(|count| *count > 100), "{outcomes:?}");
+    assert!(outcomes.len() == 12 && outcomes.values().all(|count| *count > 100 / reduction()), "{outcomes:?}");
     searched
+}
+
+/// Only the thorough tests try all seeds.
+fn reduction() -> u64 {
+    if std::env::var_os("THOROUGH").is_some() { 1 } else { 4 }
 }
 
 /// Up to eight transactions in three sessions, some of which read stale or inconsistent snapshots.
@@ -199,5 +204,5 @@ fn a_list_history_holds_exactly_when_some_order_explains_it() {
 fn a_register_history_holds_exactly_when_some_order_explains_it() {
     compare(1_500, |seed| random::history(seed, 2 + seed % 4, TransactionModel::RwRegister));
     let searched = compare(3_000, |seed| nearly_valid(seed, TransactionModel::RwRegister));
-    assert!(searched > 100, "only {searched} failures were beyond the cycle checks");
+    assert!(u64::from(searched) > 100 / reduction(), "only {searched} failures were beyond the cycle checks");
 }
