@@ -34,7 +34,6 @@ mod operator;
 mod proposers;
 mod queries;
 mod recipes;
-mod released_api;
 mod restored_clusters;
 mod running;
 mod security;

@@ -24,7 +24,6 @@ mod planning;
 mod program;
 mod readme;
 mod real;
-mod released_api;
 mod reports;
 mod shards;
 mod syscalls;

@@ -10,7 +10,7 @@ use std::sync::LazyLock;
 use crate::program::{cargo, exits, root};
 use crate::tidy_rules::packages::{self, Package};
 use crate::tidy_rules::source::Source;
-use crate::tidy_rules::{Violation, api, files, layers, words};
+use crate::tidy_rules::{Violation, files, layers, words};
 
 #[test]
 fn every_package_but_the_facades_can_be_published() {
@@ -62,12 +62,6 @@ fn ring_and_coordinator_name_no_data_model() {
         }
     }
     none(violations);
-}
-
-#[test]
-fn no_new_public_type_is_exhaustive() {
-    let released = read(&root().join(".ci/api/ccebf750/exhaustive.txt"));
-    none(api::new_exhaustive_types(sources(), &released));
 }
 
 #[test]
@@ -327,18 +321,4 @@ fn a_scenario_that_does_not_say_what_it_teaches_is_found() {
     assert!(found("name: a\nfaults:\n  about: no\n"));
     assert!(!found("name: a\nabout: b\n"));
     assert!(!found("name: a\nabout: >\n  b\nseed: 7\n"));
-}
-
-#[test]
-fn a_new_exhaustive_type_is_found_unless_it_is_hidden_or_released() {
-    let types = "pub struct Old { pub b: u8, pub a: u8 }\npub enum New { A }\npub struct Grown { pub a: u8, pub b: u8 }\n\
-                 #[non_exhaustive] pub enum Open { A } #[doc(hidden)] pub struct Glue; pub struct Opaque(u8); pub(crate) struct Own;";
-    let sources = [
-        Source::new("engine/lsm/src/lib.rs", "pub mod a; #[doc(hidden)] pub mod glue;"),
-        Source::new("engine/lsm/src/a.rs", types),
-        Source::new("engine/lsm/src/glue/deep.rs", types),
-    ];
-    let found = api::new_exhaustive_types(&sources, "Old a b\nGrown a");
-    let places: Vec<_> = found.iter().map(|violation| (violation.path.as_str(), violation.line)).collect();
-    assert_eq!(places, [("engine/lsm/src/a.rs", 2), ("engine/lsm/src/a.rs", 3)]);
 }

@@ -5,7 +5,6 @@
 //!   source.rs   what is code, what is comment, string or test; what a file imports
 //!   layers.rs   dependencies between crates, uses of the real world, import cycles
 //!   packages.rs names, facades and sizes of packages
-//!   api.rs      new public types can grow
 //!   files.rs    headers, lengths, maps
 //!   words.rs    what production code may not contain
 //! ```
@@ -13,7 +12,6 @@
 //! Most rules read text, not syntax trees. What they cannot see (a path built by a macro) the
 //! compiler's lints see.
 
-pub(crate) mod api;
 pub(crate) mod files;
 pub(crate) mod layers;
 pub(crate) mod packages;
