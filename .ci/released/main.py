@@ -23,6 +23,8 @@ from http.client import HTTPConnection, HTTPException
 from itertools import zip_longest
 from pathlib import Path
 
+import bucket
+
 NODES = (1, 2, 3)
 HTTP_BASE = 33310
 PORTS = [base + node for base in (33100, 33200, 33300, HTTP_BASE, 33320) for node in NODES]
@@ -30,6 +32,7 @@ PORTS = [base + node for base in (33100, 33200, 33300, HTTP_BASE, 33320) for nod
 EXPIRY = {"== feed (retained through 2027)": datetime(2028, 1, 1, tzinfo=UTC)}
 # Longer than a closed connection keeps its port.
 TIMEOUT_SECONDS = 90
+BUCKET_KEYS = {"AWS_ACCESS_KEY_ID": "dummy", "AWS_SECRET_ACCESS_KEY": "dummy"}
 
 
 def is_preserved(old: object, new: object) -> bool:
@@ -103,7 +106,7 @@ class Release:
 
     def run(self, *command: str) -> str:
         # The dumps are sorted by bytes.
-        environment = os.environ | {"LC_ALL": "C", "no_proxy": "*"}
+        environment = os.environ | {"LC_ALL": "C", "no_proxy": "*"} | BUCKET_KEYS
         return subprocess.check_output(command, cwd=self.folder, env=environment, text=True, timeout=TIMEOUT_SECONDS)
 
     def read(self, name: str) -> str:
@@ -154,10 +157,20 @@ def check_cluster(release: Release) -> None:
         compare("cluster, restored", release.read("dump.txt"), release.dump())
 
 
+def check_bucket(release: Release) -> None:
+    (release.folder / "data").mkdir()
+    with bucket.serving(release.folder / "bucket") as url:
+        release.run(release.program, "cluster", "restore", *(f"n{node}.yaml" for node in NODES), "--backups", url)
+    with release.serving():
+        compare("cluster, restored from the bucket", release.read("dump.txt"), release.dump())
+
+
 def passes(archive: Path, program: str) -> bool:
     print(archive.name, flush=True)
     release = Release(Path(tempfile.mkdtemp(prefix="released-")), program)
-    check = check_first_release if archive.name.startswith("e59ae59") else check_cluster
+    check = check_bucket if archive.stem.endswith("bucket") else check_cluster
+    if archive.name.startswith("e59ae59"):
+        check = check_first_release
     try:
         release.run("tar", "-xzmf", str(archive.resolve()))
         check(release)
@@ -171,7 +184,7 @@ def passes(archive: Path, program: str) -> bool:
 
 
 def main(program: str, names: list[str]) -> int:
-    archives = [Path(name) for name in names] or sorted(Path(__file__).parent.glob("*-data.tgz"))
+    archives = [Path(name) for name in names] or sorted(Path(__file__).parent.glob("*.tgz"))
     with ExitStack() as stack:
         for port in PORTS:
             wait_until(f"port {port} is free", partial(reserve, stack.enter_context(socket.socket()), port))
