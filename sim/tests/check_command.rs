@@ -57,7 +57,8 @@ fn what_cannot_be_read_ends_with_two_and_names_file_line_and_column() {
         ),
         (LEGAL[..LEGAL.len() - 10].to_string(), "kv", ":8:1: unexpected end of file"),
         (LEGAL.to_string(), "register", ":4:1: the model `register` has no function `append`"),
-        ("\u{0}garbage".to_string(), "kv", ":1:1: expected an event"),
+        ("\u{1}garbage".to_string(), "kv", ":1:1: expected an event"),
+        ("\u{0}garbage".to_string(), "kv", ":1:1: the file is compressed, binary"),
         (String::new(), "kv", ":1:1: the file contains no events"),
     ];
     for (text, model, complaint) in cases {

@@ -19,6 +19,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 
 use memchr::{memchr_iter, memrchr};
+use stormglass_text::Decoded;
 
 use super::event::{End, Scanned, scan};
 use super::{Dialect, Event, Fault, lines};
@@ -29,7 +30,7 @@ const BLOCK_BYTES: usize = 1 << 20;
 const EVENT_BYTES_MAX: usize = 64 << 20;
 /// The length of the prefix used to detect the format.
 const HEAD_BYTES: usize = 64 << 10;
-const MARK: &[u8] = b"\xef\xbb\xbf";
+const NOT_TEXT: &str = "the file is compressed, binary, UTF-32, or UTF-16 without a byte order mark: save it as UTF-8";
 
 /// Assembles events into a history.
 pub(crate) trait Sink {
@@ -65,10 +66,11 @@ pub(crate) fn read_file<S: Sink>(
     sink: impl Fn(Dialect) -> S,
 ) -> Result<(S, u64), Failure<S::Fault>> {
     let mut file = File::open(path)?;
-    let (head, dialect, begins) = read_head(&mut file)?;
-    if file.seek(SeekFrom::Start(begins)).is_err() {
-        return sequential(file, dialect, head, sink(dialect));
-    }
+    let mut text = open(file.try_clone()?)?;
+    let (head, dialect) = read_head(&mut text)?;
+    let Some(begins) = text.offset_of_utf8().filter(|begins| file.seek(SeekFrom::Start(*begins)).is_ok()) else {
+        return sequential(text, dialect, head, sink(dialect));
+    };
     match parallel(file.try_clone()?, jobs, dialect, sink(dialect))? {
         Some(read) => Ok(read),
         None => {
@@ -79,40 +81,32 @@ pub(crate) fn read_file<S: Sink>(
 }
 
 /// Reads from a stream that cannot seek.
-pub(crate) fn read<S: Sink>(
-    mut input: impl Read,
-    sink: impl FnOnce(Dialect) -> S,
-) -> Result<(S, u64), Failure<S::Fault>> {
-    let (head, dialect, _) = read_head(&mut input)?;
-    sequential(input, dialect, head, sink(dialect))
+pub(crate) fn read<S: Sink>(input: impl Read, sink: impl FnOnce(Dialect) -> S) -> Result<(S, u64), Failure<S::Fault>> {
+    let mut text = open(input)?;
+    let (head, dialect) = read_head(&mut text)?;
+    sequential(text, dialect, head, sink(dialect))
 }
 
-/// Returns the first bytes after any byte order mark, their format, and their offset.
-fn read_head<F: From<Fault>>(input: impl Read) -> Result<(Vec<u8>, Dialect, u64), Failure<F>> {
+fn open<R: Read, F: From<Fault>>(input: R) -> Result<Decoded<R>, Failure<F>> {
+    Decoded::open(input).map_err(|error| match error.kind() {
+        io::ErrorKind::InvalidData => Place::default().fault(Fault::Malformed { what: NOT_TEXT }),
+        _ => Failure::Io(error),
+    })
+}
+
+/// Returns the first bytes of the text, and their format.
+fn read_head<F: From<Fault>>(text: impl Read) -> Result<(Vec<u8>, Dialect), Failure<F>> {
     let mut head = Vec::with_capacity(HEAD_BYTES);
-    input.take(HEAD_BYTES as u64).read_to_end(&mut head)?;
+    text.take(HEAD_BYTES as u64).read_to_end(&mut head)?;
     let dialect = dialect(&head).map_err(|fault| Place::default().fault::<F>(fault))?;
-    let begins = if head.starts_with(MARK) { MARK.len() } else { 0 };
-    Ok((head.split_off(begins), dialect, begins as u64))
+    Ok((head, dialect))
 }
 
 /// Detects the format: `Lines` if the first line is a log event, JSON if the first map key is a string, otherwise EDN.
 fn dialect(head: &[u8]) -> Result<Dialect, Fault> {
-    let is_utf_16 = match head {
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => true,
-        // Without a byte order mark, every second byte of ASCII text in UTF-16 is 0.
-        [a, b, c, d, ..] => {
-            matches!([a, b, c, d].map(|byte| *byte == 0), [true, false, true, false] | [false, true, false, true])
-        }
-        _ => false,
-    };
-    if is_utf_16 {
-        return Err(Fault::Malformed { what: "the file is in UTF-16: convert it to UTF-8" });
-    }
     if matches!(head, [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..]) {
         return Err(Fault::Malformed { what: "the file is compressed: decompress it first, and pipe it in with `-`" });
     }
-    let head = head.strip_prefix(MARK).unwrap_or(head);
     let text = || head.split(|&byte| byte == b'\n').filter(|line| !line.trim_ascii_start().starts_with(b";"));
     if text().find(|line| !line.trim_ascii().is_empty()).is_some_and(|line| lines::phase(line).is_some()) {
         return Ok(Dialect::Lines);

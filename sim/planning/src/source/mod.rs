@@ -14,6 +14,8 @@ use std::fs::File;
 use std::io::{BufReader, Read};
 use std::path::Path;
 
+use cluster::text::Decoded;
+
 use serde::Serialize;
 
 pub(crate) const KEY_BYTES_DEFAULT: u64 = 16;
@@ -62,7 +64,7 @@ impl Format {
             _ => {}
         }
         let text = String::from_utf8_lossy(head);
-        let mut lines = cluster::text::without_mark(&text).split(['\r', '\n']).map(str::trim);
+        let mut lines = text.split(['\r', '\n']).map(str::trim);
         let line = lines.find(|line| !line.is_empty() && !line.starts_with(['#', '!'])).unwrap_or("---");
         match line.chars().find(|letter| "=:{".contains(*letter)) {
             Some('=') => Self::Ycsb,
@@ -76,12 +78,12 @@ impl Format {
 pub(crate) struct Opened {
     pub(crate) format: Format,
     head: Vec<u8>,
-    rest: File,
+    rest: Decoded<File>,
 }
 
 impl Opened {
     pub(crate) fn open(path: &Path) -> Result<Self, String> {
-        let mut rest = File::open(path).map_err(unreadable)?;
+        let mut rest = File::open(path).and_then(Decoded::open).map_err(unreadable)?;
         let mut head = Vec::new();
         rest.by_ref().take(HEAD_BYTES + 1).read_to_end(&mut head).map_err(unreadable)?;
         Ok(Self { format: Format::of(path, &head), head, rest })

@@ -419,8 +419,8 @@ fn text_that_is_no_scenario_at_all_is_refused() {
     let folder = tempfile::tempdir().expect("a temporary directory");
     let path = folder.path().join("x.yaml");
     assert_matches!(load(&path), Err(ScenarioError::Unreadable { .. }));
-    std::fs::write(&path, [0xff, 0xfe]).expect("written");
-    assert!(load(&path).expect_err("refused").to_string().contains("UTF-16; save it as UTF-8"));
+    std::fs::write(&path, b"n\0a\0m\0e\0").expect("written");
+    assert!(load(&path).expect_err("refused").to_string().contains("UTF-16 without a byte order mark"));
 }
 
 #[test]

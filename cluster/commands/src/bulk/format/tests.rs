@@ -63,13 +63,12 @@ fn csv_reads_the_same_in_every_encoding_delimiter_and_line_ending() {
         let text =
             format!("Key~ value~{end}{end}007~\"a,;{end}\"\"b\"~{end}~~{end}ü~'=5\" 😀~").replace('~', delimiter);
         let expected = [format!("3 007=a,;{end}\"b"), "6 ü='=5\" 😀".to_string()];
-        for text in [text.clone(), format!("\u{feff}{text}")] {
-            let units = || text.encode_utf16();
-            let little = units().flat_map(u16::to_le_bytes).collect();
-            let big = units().flat_map(u16::to_be_bytes).collect();
-            for bytes in [text.clone().into_bytes(), little, big] {
-                assert_eq!(listed(bytes, "-", Model::Values), expected);
-            }
+        let marked = format!("\u{feff}{text}");
+        let little: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let big = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+        assert_eq!(listed(&little[2..], "- --encoding utf-16le", Model::Values), expected);
+        for bytes in [text.into_bytes(), marked.into_bytes(), little, big] {
+            assert_eq!(listed(bytes, "-", Model::Values), expected);
         }
     }
     assert_eq!(listed("sep=;\r\nkey;value\r\na;1,5", "-", Model::Values), ["3 a=1,5"]);
@@ -89,7 +88,7 @@ fn a_bad_csv_row_is_named_by_its_line_and_the_next_one_is_read() {
     let first = [&format!("2: {fields}"), &format!("3: {fields}"), "4: text follows", "5: the text is not valid"];
     assert_starts(found, &[&first[..], &rest].concat());
     let lone_surrogate: Vec<u8> =
-        "key,value\na,".encode_utf16().chain([0xd800, 10]).flat_map(u16::to_le_bytes).collect();
+        "\u{feff}key,value\na,".encode_utf16().chain([0xd800, 10]).flat_map(u16::to_le_bytes).collect();
     assert_starts(listed(lone_surrogate, "-", Model::Values), &["2: the text is not valid"]);
 }
 

@@ -1,11 +1,11 @@
 //! Turns a file in any encoding, with or without gzip, into a stream of UTF-8 without a byte order mark, and counts its lines.
-//!
-//! Nothing is replaced with U+FFFD. A malformed sequence comes out as invalid UTF-8, so that its row is rejected by line.
+//! A malformed sequence comes out as invalid UTF-8, so that its row is rejected by line.
 
-use std::io::{self, BufRead, BufReader, Cursor, Read};
+use std::io::{self, BufRead, Cursor, Read};
 
-use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 use flate2::read::MultiGzDecoder;
+use stormglass_node::text::Decoded;
 
 use super::{BadRow, unreadable};
 use crate::error::Failed;
@@ -13,15 +13,10 @@ use crate::error::Failed;
 /// The size of the buffers, and of the text from which the format and the delimiter are detected.
 const BUFFER_BYTES: usize = 64 << 10;
 
-/// Never occurs in UTF-8.
-const MALFORMED: u8 = 0xff;
-
 const GZIP: &[u8] = b"\x1f\x8b";
 
 /// The first bytes of files that are not text, and the remedy.
-const OTHER_FILES: [(&[u8], &str); 9] = [
-    (b"\xff\xfe\0\0", "is encoded in UTF-32; save it as UTF-8"),
-    (b"\0\0\xfe\xff", "is encoded in UTF-32; save it as UTF-8"),
+const OTHER_FILES: [(&[u8], &str); 7] = [
     (GZIP, "is compressed twice; unpack it once"),
     (b"\xfd7zXZ\0", "is compressed with xz; use `xz -dc FILE | stormglass import -`"),
     (b"BZh91AY&", "is compressed with bzip2; use `bzip2 -dc FILE | stormglass import -`"),
@@ -50,27 +45,20 @@ impl Text {
         if let Some((_, remedy)) = OTHER_FILES.iter().find(|(magic, _)| start.starts_with(magic)) {
             return Err(Failed::usage(format!("the input {remedy}")));
         }
-        let unmarked = encoding.unwrap_or(match start[..] {
-            [1..=255, 0, ..] => UTF_16LE,
-            [0, 1..=255, ..] => UTF_16BE,
-            _ => UTF_8,
-        });
-        let (found, mark_bytes) = Encoding::for_bom(&start).unwrap_or((unmarked, 0));
+        let input = Decoded::open_as(Cursor::new(start).chain(input), encoding.unwrap_or(UTF_8));
+        let input = input.map_err(|error| match error.kind() {
+            io::ErrorKind::InvalidData => {
+                Failed::usage(format!("the input is not text: {error}, or name its --encoding"))
+            }
+            _ => unreadable(error),
+        })?;
+        let found = input.encoding();
         if let Some(given) = encoding.filter(|given| *given != found && ![UTF_16LE, UTF_16BE].contains(given)) {
             let found = found.name();
             let given = given.name();
             return Err(Failed::usage(format!("the input is marked as {found}, not {given}; leave out --encoding")));
         }
-        let input = Cursor::new(start.split_off(mark_bytes)).chain(input);
-        let input: Box<dyn Read + Send> = match found == UTF_8 {
-            true => Box::new(input),
-            false => Box::new(Transcoder {
-                input: BufReader::with_capacity(BUFFER_BYTES, input),
-                decoder: Some(found.new_decoder_without_bom_handling()),
-                output: Cursor::default(),
-            }),
-        };
-        Ok(Self { input, buffer: Vec::new(), consumed: 0, lines: LineCounter::at(1) })
+        Ok(Self { input: Box::new(input), buffer: Vec::new(), consumed: 0, lines: LineCounter::at(1) })
     }
 
     /// Text that starts on this line of a file.
@@ -155,36 +143,6 @@ impl<R: Read> Read for Unzipped<R> {
                 io::Error::new(io::ErrorKind::InvalidData, format!("its gzip data is truncated or corrupt ({error})"))
             }
         })
-    }
-}
-
-struct Transcoder<R> {
-    input: BufReader<R>,
-    /// `None` after the end of the input.
-    decoder: Option<Decoder>,
-    output: Cursor<Vec<u8>>,
-}
-
-impl<R: Read> Read for Transcoder<R> {
-    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        loop {
-            let bytes = self.output.read(into)?;
-            let Some(decoder) = self.decoder.as_mut().filter(|_| bytes == 0 && !into.is_empty()) else {
-                return Ok(bytes);
-            };
-            let input = self.input.fill_buf()?;
-            let mut output = vec![0; 4_096];
-            let is_last = input.is_empty();
-            let (result, read, written) = decoder.decode_to_utf8_without_replacement(input, &mut output, is_last);
-            output.truncate(written);
-            match result {
-                DecoderResult::Malformed(..) => output.push(MALFORMED),
-                DecoderResult::InputEmpty if is_last => self.decoder = None,
-                DecoderResult::InputEmpty | DecoderResult::OutputFull => {}
-            }
-            self.input.consume(read);
-            self.output = Cursor::new(output);
-        }
     }
 }
 

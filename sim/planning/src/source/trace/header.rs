@@ -43,8 +43,8 @@ pub(super) fn dialect(delimiter: u8) -> csv::ReaderBuilder {
 
 impl Header {
     pub(super) fn find(head: &[u8]) -> Result<Self, String> {
-        if head.iter().take(8).any(|byte| *byte == 0) || head.starts_with(b"PK\x03\x04") {
-            return Err("the file is UTF-16, compressed or a workbook; save it as CSV in UTF-8".to_string());
+        if head.starts_with(b"PK\x03\x04") {
+            return Err("the file is a zip archive or a workbook; save it as CSV in UTF-8".to_string());
         }
         let ending = if head.contains(&b'\n') { b'\n' } else { b'\r' };
         let mut offset = 0;

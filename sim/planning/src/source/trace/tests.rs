@@ -91,7 +91,7 @@ fn a_wrong_trace_is_refused_with_its_line_and_cause() {
         ("op,key\n".to_string(), "no operations"),
         ("time,op,key\n1,get,a\n1,get,b\n".to_string(), "the same time"),
         ("time,op,key\n46095.375,get,a\n46095.376,get,b\n".to_string(), "`time_s` or `time_days`"),
-        ("o\0p\0".to_string(), "UTF-16"),
+        ("PK\x03\x04".to_string(), "workbook"),
     ] {
         let error = profile(&text).unwrap_err();
         assert!(error.contains(cause), "{text}: {error}");
