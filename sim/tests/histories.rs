@@ -190,7 +190,7 @@ fn values_are_compared_by_their_meaning() {
 }
 
 #[test]
-fn nil_reads_are_noted_when_the_verdict_depends_on_them() {
+fn a_verdict_that_depends_on_nil_reads_says_so() {
     let calls = [("0", "write", "3", "3"), ("0", "read", "nil", "nil"), ("0", "read", "nil", "3")];
     let deleted = [("0", "write", "3", "3"), ("0", "delete", "nil", "nil"), ("0", "read", "nil", "nil")];
     let lost = [
@@ -204,7 +204,8 @@ fn nil_reads_are_noted_when_the_verdict_depends_on_them() {
         + "{:process 0, :type :invoke, :f :cas, :value [3 4]}\n{:process 0, :type :fail, :f :cas, :value [3 4]}\n"
         + &edn(&[("0", "read", "nil", "3")]);
     check(&[
-        ("register", &edn(&calls), 0, "--nil-reads absent"),
+        ("register", &edn(&calls), 4, "--nil-reads unknown"),
+        ("register --nil-reads unknown", &edn(&calls), 0, "--nil-reads absent"),
         ("register --nil-reads absent", &edn(&calls), 1, "--nil-reads unknown"),
         ("register", &edn(&deleted), 0, "LINEARIZABLE"),
         ("register", &edn(&lost), 1, "can only have held 4"),
@@ -314,8 +315,8 @@ fn files_come_with_marks_line_ends_and_other_encodings() {
     let cases: [(Vec<u8>, i32, &str); 6] = [
         (["\u{feff}", &wrong].concat().into(), 1, "99"),
         (wrong.replace('\n', "\r\n").into(), 1, "99"),
-        ([&[0xff, 0xfe], as_utf_16.as_slice()].concat(), 2, "UTF-16: convert it to UTF-8"),
-        (as_utf_16, 2, "UTF-16: convert it to UTF-8"),
+        ([&[0xff, 0xfe], as_utf_16.as_slice()].concat(), 1, "99"),
+        (as_utf_16, 2, "UTF-16 without a byte order mark"),
         (vec![0x1f, 0x8b, 8, 0], 2, "compressed"),
         (json(&[("0", "write", "'a'", "'a'")]).into(), 2, "json.dumps"),
     ];

@@ -133,7 +133,7 @@ enum KeysArgument {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum NilArgument {
-    /// For EDN, `unknown` (as in Knossos) unless the history has deletes; for JSON, `absent`.
+    /// `absent` for JSON, and for EDN with deletes. Other EDN is undecided if only `unknown` makes it linearizable.
     Auto,
     /// The key was absent.
     Absent,
@@ -171,8 +171,17 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     };
     let checked_in = started.elapsed();
     bar.finish_and_clear();
-    let facts = facts(arguments, &journal, &judgement, bytes, (read_in, checked_in));
-    let (verdict, code) = match (holds, judgement.undecided.is_empty()) {
+    let mut facts = facts(arguments, &journal, &judgement, bytes, (read_in, checked_in));
+    if matches!(arguments.nil_reads, NilArgument::Auto) && readings.contains(&OtherReading::NilIsAbsence) {
+        let reason = "it is linearizable only if its nil reads are ignored; say what nil means with --nil-reads absent \
+                      (the key had no value) or --nil-reads unknown (as in Knossos)";
+        facts.undecided.push(UndecidedFacts {
+            key: "the history".to_string(),
+            calls: facts.calls,
+            reason: reason.to_string(),
+        });
+    }
+    let (verdict, code) = match (holds, facts.undecided.is_empty()) {
         _ if is_vacuous => ("nothing judged", 1),
         (true, true) => ("linearizable", 0),
         (true, false) => ("undecided", 4),
