@@ -206,13 +206,13 @@ async fn a_batch_keeps_the_order_of_a_key_and_its_limits(cluster: &Cluster) {
 fn bad_rows_are_named_by_line_and_the_others_are_imported(cluster: &Cluster) {
     let rows = "key,document\na,1\nb,{\n\nc\nd,\"[\n1]\"\na,2\n";
     cluster.write("bad.csv", rows);
-    let report = cluster.json("import bad.csv --keyspace document", 2);
+    let report = cluster.json("import bad.csv --keyspace document --last-wins", 2);
     assert_eq!(column(&report, "line"), json!([3, 5, null]));
     assert_eq!(column(&report, "code"), json!(["invalid_document", "invalid_request", null]));
     assert_eq!((&report[2]["imported"], &report[2]["rejected"]), (&json!(3), &json!(2)));
     assert_eq!(column(&cluster.json("batch get a d --keyspace document", 0), "value"), json!(["2", "[\n1]"]));
 
-    let strict = "import bad.csv --keyspace document --max-errors 0 --batch-size 1 --concurrency 1";
+    let strict = "import bad.csv --keyspace document --last-wins --max-errors 0 --batch-size 1 --concurrency 1";
     assert!(cluster.run(strict, 2).err.contains("stopped at line 3"));
     cluster.write("bad.csv", &rows.replace("a,1", "a,0"));
     assert_eq!(cluster.json(&format!("{strict} --resume"), 2)[0]["code"], "invalid_state");

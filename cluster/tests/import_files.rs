@@ -9,7 +9,7 @@ use crate::http::served::Served;
 use crate::support::{ClusterFiles, stormglass};
 
 #[test]
-fn a_corrected_file_resumes_and_replaced_rows_are_reported() {
+fn a_corrected_file_resumes() {
     let served = Served::new();
     let file = served.folder.path().join("rows.csv");
     let rows = |bad: &str| {
@@ -17,17 +17,31 @@ fn a_corrected_file_resumes_and_replaced_rows_are_reported() {
             |number: usize| format!("k{},{}\n", number % 390, if number % 50 == 7 && number > 100 { bad } else { "1" });
         format!("id,n\n{}", String::from_iter((0..400).map(row)))
     };
-    let import =
-        format!("import {} --key id --type n=number --max-errors 3 --batch-size 8 --concurrency 2", file.display());
+    let import = format!(
+        "import {} --key id --last-wins --type n=number --max-errors 3 --batch-size 8 --concurrency 2",
+        file.display()
+    );
     fs::write(&file, rows("n/a")).unwrap();
     assert_eq!(served.command(&import).code, 2);
     fs::write(&file, rows("0")).unwrap();
     let summary: Value = serde_json::from_str(&served.must(&format!("{import} --resume"))).unwrap();
-    assert_eq!(
-        ["imported", "rejected", "replaced", "resumed_after"].map(|field| summary[field].as_u64().unwrap()),
-        [400, 0, 10, 98]
-    );
+    assert_eq!(["imported", "rejected", "resumed_after"].map(|field| summary[field].as_u64().unwrap()), [400, 0, 98]);
     assert_eq!(served.must("scan --all").lines().count(), 390);
+}
+
+#[test]
+fn a_repeated_key_is_a_bad_row_unless_the_last_may_win() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = Served::new();
+    let file = folder.path().join("orders.csv");
+    fs::write(&file, "key,value\nada,tea\nbob,jam\nada,rum\n").unwrap();
+    for command in ["batch put --file", "import"] {
+        let refused = served.command(&format!("{command} {}", file.display()));
+        assert_eq!(refused.code, 2, "{command}");
+    }
+    assert!(served.must("get ada").contains("tea"));
+    served.must(&format!("import {} --last-wins", file.display()));
+    assert!(served.must("get ada").contains("rum"));
 }
 
 #[test]

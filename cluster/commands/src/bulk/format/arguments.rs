@@ -21,6 +21,9 @@ pub(crate) struct InputArguments {
     /// Like --key, with a new UUID for each row, in the order of the file.
     #[arg(long, requires = "file", group = "keying")]
     pub(in crate::bulk) generate_keys: bool,
+    /// Let a row replace an earlier one with the same key, instead of rejecting it.
+    #[arg(long, requires = "file", conflicts_with = "generate_keys")]
+    pub(super) last_wins: bool,
     /// The path of the array that has the rows, in a JSON object around it.
     #[arg(long, value_name = "PATH", requires = "file")]
     pub(super) rows: Option<String>,
@@ -42,7 +45,7 @@ pub(crate) struct InputArguments {
     /// The CSV delimiter: one character, or `tab` [default: detected].
     #[arg(long, value_name = "CHAR", requires = "file", value_parser = delimiter)]
     pub(super) delimiter: Option<u8>,
-    /// The encoding of a file without a byte order mark, such as windows-1252 [default: UTF-8 or UTF-16].
+    /// The encoding of a file without a byte order mark, such as windows-1252 [default: UTF-8].
     #[arg(long, value_name = "NAME", requires = "file", value_parser = encoding)]
     pub(super) encoding: Option<&'static Encoding>,
     /// Skip this many lines first, such as a title above the header.

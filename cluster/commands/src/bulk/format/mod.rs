@@ -7,6 +7,7 @@
 //! ```
 
 mod arguments;
+mod duplicates;
 mod escape;
 #[cfg(test)]
 mod foreign_tests;
@@ -131,6 +132,8 @@ trait Records: Send {
 pub(super) struct Reader {
     records: Box<dyn Records>,
     mapping: Mapping,
+    /// `None` if a key may repeat, or cannot.
+    duplicates: Option<duplicates::Duplicates>,
     generates_keys: bool,
     has_plain_values: bool,
     /// Whether the first record may turn out to be an object around the rows.
@@ -149,6 +152,11 @@ impl Reader {
         model: Model,
         now_micros: u64,
     ) -> Result<Self, Failed> {
+        if arguments.last_wins && model == Model::Siblings {
+            return Err(Failed::usage(
+                "--last-wins does not apply to a keyspace with siblings, where each row adds one",
+            ));
+        }
         let mapping = Mapping::new(arguments, model, now_micros)?;
         let mut text = text::Text::open(input, arguments.encoding)?;
         text.skip_lines(arguments.skip_lines)?;
@@ -194,7 +202,18 @@ impl Reader {
         };
         let generates_keys = arguments.generate_keys;
         let has_plain_values = arguments.plain_values;
-        Ok(Self { records, mapping, generates_keys, has_plain_values, may_be_wrapped, ahead: None, rows: 0, notices })
+        let duplicates = (model != Model::Siblings && !generates_keys && !arguments.last_wins).then(Default::default);
+        Ok(Self {
+            records,
+            mapping,
+            duplicates,
+            generates_keys,
+            has_plain_values,
+            may_be_wrapped,
+            ahead: None,
+            rows: 0,
+            notices,
+        })
     }
 
     /// Returns `None` at the end of the input.
@@ -218,7 +237,11 @@ impl Reader {
             }
         }
         self.rows += 1;
-        Ok(Some(Row { line, puts: record.and_then(|record| self.mapping.puts(self.unwrapped(record)?, self.rows)) }))
+        let mut puts = record.and_then(|record| self.mapping.puts(self.unwrapped(record)?, self.rows));
+        if let Some(duplicates) = &mut self.duplicates {
+            puts = puts.and_then(|puts| duplicates.admit(puts));
+        }
+        Ok(Some(Row { line, puts }))
     }
 
     /// What the user should know about how the file is read.

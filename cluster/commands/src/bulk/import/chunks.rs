@@ -17,7 +17,6 @@ use tokio::sync::{mpsc, oneshot};
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128};
 
 use super::State;
-use super::duplicates::{Duplicates, Replaced};
 use super::lane::Item;
 use crate::bulk::format::{BadRow, InputArguments, Model, Reader, Row, open_input};
 use crate::error::Failed;
@@ -53,8 +52,6 @@ pub(super) struct Chunk {
     pub(super) end: Position,
     /// How much of the file was read when the chunk ended.
     pub(super) input_bytes: u64,
-    /// Up to the end of the chunk.
-    pub(super) replaced: Replaced,
     pub(super) notices: Vec<String>,
 }
 
@@ -119,15 +116,11 @@ fn cut(
 ) -> Result<(), Failed> {
     let mut position = Position::default();
     let mut repeats = Repeats::default();
-    let mut duplicates = Duplicates::default();
     let mut repeat = |put: &BatchPut| if model == Model::Siblings { repeats.count(put) } else { 0 };
     while position.rows < resumed.rows
         && let Some(row) = reader.next_row()?
     {
         position.pass(&row);
-        if model != Model::Siblings {
-            duplicates.pass(&row);
-        }
         row.puts.iter().flatten().for_each(|put| _ = repeat(put));
     }
     if verdict.send(position == resumed).is_err() || position != resumed {
@@ -141,9 +134,6 @@ fn cut(
             end => break end.map(drop),
         };
         position.pass(&row);
-        if model != Model::Siblings {
-            duplicates.pass(&row);
-        }
         match row.puts {
             Ok(puts) => puts.into_iter().for_each(|put| {
                 bytes += put.bytes();
@@ -153,17 +143,12 @@ fn cut(
         }
         if chunk.items.len() + chunk.rejected.len() >= items || bytes >= CHUNK_BYTES {
             bytes = 0;
-            if !send(Chunk {
-                end: position,
-                replaced: duplicates.replaced,
-                notices: reader.take_notices(),
-                ..std::mem::take(&mut chunk)
-            }) {
+            if !send(Chunk { end: position, notices: reader.take_notices(), ..std::mem::take(&mut chunk) }) {
                 return Ok(());
             }
         }
     };
-    send(Chunk { end: position, replaced: duplicates.replaced, notices: reader.take_notices(), ..chunk });
+    send(Chunk { end: position, notices: reader.take_notices(), ..chunk });
     end
 }
 

@@ -6,11 +6,10 @@
 //!                                    ╰─▶ lane 3 ─▶ n3 ─╯
 //! ```
 //!
-//! A key always takes the same lane, and a lane has one batch in flight, so the last row of a key wins. Few chunks exist at a time, which
-//! bounds the memory. A resumed import reads the file from its start again, and writes only the rows after the checkpoint.
+//! A key always takes the same lane, and a lane has one batch in flight, so with `--last-wins` the last row of a key does. Few chunks exist at a
+//! time. A resumed import reads the file from its start again, and writes only the rows after the checkpoint.
 
 mod chunks;
-mod duplicates;
 mod lane;
 
 use std::collections::VecDeque;
@@ -25,14 +24,12 @@ use stormglass_node::limits::MAX_BATCH_ITEMS;
 use stormglass_node::outcome::ErrorCode;
 
 use self::chunks::{Chunk, Chunks, Position, Source};
-use self::duplicates::Replaced;
 use self::lane::{Lanes, Remark, Submitted};
 use super::checkpoint::{Checkpoint, with_suffix};
 use super::format::{InputArguments, Model};
 use super::keyspace::{KeyspaceArguments, KeyspaceIdentity, WriteArguments};
 use super::nodes::{NodeArguments, Nodes};
 use super::progress::{Progress, interruptible, notice};
-use crate::data::keys::warn;
 use crate::error::Failed;
 use crate::output::{counted, print, say};
 
@@ -47,7 +44,8 @@ const CHUNKS_IN_FLIGHT: usize = 3;
     stormglass import readings.csv --keyspace metrics --key station \\\n      --family readings --time at\n  \
     stormglass import users.jsonl --keyspace users --resume\n\n\
     A row replaces the value of its key; in a keyspace with siblings, it adds one.\n\
-    Each bad row is reported with its line, and the other rows are imported.\n\n\
+    Each bad row is reported with its line, and the other rows are imported. A row\n\
+    that repeats the key of an earlier one is bad, unless --last-wins is set.\n\n\
     Exit codes: 0 all rows were imported; 2 some were rejected, or the file is\n\
     malformed; 3 or 4 the import stopped early: continue it with --resume.")]
 pub(crate) struct Import {
@@ -117,10 +115,9 @@ pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Fail
     let (chunks, state) =
         open_chunks(import, (source, keyspace.model), (state, checkpoint.as_ref()), lanes.capacity(), json).await?;
     let resumed_rows = state.position.rows;
-    let mut run =
-        Run { import, state, checkpoint, progress: Progress::new(bytes, json), replaced: Replaced::default(), json };
+    let mut run = Run { import, state, checkpoint, progress: Progress::new(bytes, json), json };
     let result = interruptible(run.write(chunks, &lanes)).await;
-    let Run { state, checkpoint, progress, replaced, .. } = run;
+    let Run { state, checkpoint, progress, .. } = run;
     let seconds = progress.seconds();
     drop(progress);
     if let Err(failed) = result {
@@ -141,7 +138,7 @@ pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Fail
         Some(checkpoint) => checkpoint.remove()?,
         None => {}
     }
-    Ok(summarize(&state, replaced, resumed_rows, seconds, json))
+    Ok(summarize(&state, resumed_rows, seconds, json))
 }
 
 /// Reads up to the position of `state`. If rows before it were corrected, returns to the first that was rejected.
@@ -214,7 +211,6 @@ struct Run<'a> {
     state: State,
     checkpoint: Option<Checkpoint>,
     progress: Progress,
-    replaced: Replaced,
     json: bool,
 }
 
@@ -252,7 +248,6 @@ impl Run<'_> {
     /// Reports the chunk's bad rows, and only then moves the checkpoint past them.
     fn finish(&mut self, chunk: Chunk, mut remarks: Vec<(u64, u64, Remark)>) -> Result<(), Failed> {
         chunk.notices.iter().for_each(|text| self.progress.suspend(|| notice(text, self.json)));
-        self.replaced = chunk.replaced;
         remarks.extend(chunk.rejected.into_iter().map(|(row, line, bad)| (row, line, Remark::Rejected(bad))));
         remarks.sort_by_key(|(row, ..)| *row);
         let mut state = self.state.clone();
@@ -304,13 +299,12 @@ fn report(line: u64, remark: &Remark, json: bool) {
 }
 
 /// The counts include the earlier runs of a resumed import.
-fn summarize(state: &State, replaced: Replaced, resumed_rows: u64, seconds: f64, json: bool) -> ExitCode {
+fn summarize(state: &State, resumed_rows: u64, seconds: f64, json: bool) -> ExitCode {
     let State { position, rejected, first_rejected_line, .. } = state;
     let imported = position.rows.saturating_sub(*rejected);
     if json {
         let summary = json!({
             "imported": imported, "rejected": rejected, "first_rejected_line": first_rejected_line,
-            "replaced": replaced.rows, "first_replacing_line": replaced.first_line,
             "resumed_after": resumed_rows, "seconds": seconds,
         });
         print(&summary.to_string());
@@ -320,16 +314,6 @@ fn summarize(state: &State, replaced: Replaced, resumed_rows: u64, seconds: f64,
         if let Some(line) = first_rejected_line {
             print(&format!("rejected {}, the first on line {line}", counted(*rejected, "row", "rows")));
         }
-    }
-    if let Some(line) = replaced.first_line {
-        let least = if replaced.is_lower_bound { "at least " } else { "" };
-        let rows = counted(replaced.rows, "row", "rows");
-        warn(
-            &format!(
-                "{least}{rows} replaced earlier ones with the same key, first on line {line}; see --key, --generate-keys and --time"
-            ),
-            json,
-        );
     }
     if *rejected == 0 { ExitCode::SUCCESS } else { ExitCode::from(2) }
 }
