@@ -12,6 +12,9 @@ use rustix::process::{geteuid, umask};
 
 use crate::output::say;
 
+/// The mode of a file that holds rows or keys.
+pub(crate) const PRIVATE: u32 = 0o600;
+
 /// Deeper than any layout of data or backups.
 const DEPTH_MAX: usize = 6;
 
@@ -21,6 +24,12 @@ pub(crate) fn keep_private(directory: &Path) {
         .is_ok_and(|mut entries| entries.any(|it| it.is_ok_and(|it| it.file_name() != "lost+found")));
     let shared = fs::metadata(directory).ok().filter(|_| is_in_use).map_or(0, |found| found.mode() & 0o070);
     let private = Mode::from_bits_truncate((0o077 & !shared) as _);
+    umask(umask(private) | private);
+}
+
+/// Makes the files that this process creates private, wherever they are.
+pub(crate) fn make_private() {
+    let private = Mode::from_bits_truncate(0o077);
     umask(umask(private) | private);
 }
 

@@ -3,6 +3,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
@@ -10,6 +11,7 @@ use serde::de::DeserializeOwned;
 use stormglass_node::outcome::ErrorCode;
 
 use crate::error::Failed;
+use crate::files::PRIVATE;
 
 pub(super) struct Checkpoint {
     pub(super) path: PathBuf,
@@ -30,7 +32,7 @@ impl Checkpoint {
     pub(super) fn save(&self, state: &impl Serialize) -> Result<(), Failed> {
         let next = with_suffix(&self.path, ".next");
         let write = || {
-            let mut file = File::create(&next)?;
+            let mut file = File::options().write(true).create(true).truncate(true).mode(PRIVATE).open(&next)?;
             file.write_all(&serde_json::to_vec(state)?)?;
             file.sync_data()?;
             fs::rename(&next, &self.path)

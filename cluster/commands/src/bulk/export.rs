@@ -9,6 +9,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -27,6 +28,7 @@ use super::nodes::{Connection, NodeArguments, Nodes};
 use super::pages::Pages;
 use super::progress::{Progress, interruptible, notice};
 use crate::error::Failed;
+use crate::files::PRIVATE;
 use crate::output::{counted, print, say};
 
 /// Extensions that state a compression or a format which an export does not write.
@@ -199,7 +201,7 @@ impl PartialFile {
         let path = with_suffix(&export.file, ".partial");
         let checkpoint = Checkpoint { path: with_suffix(&export.file, ".export-checkpoint") };
         let failed = |error: io::Error| file_failed(&path, &error);
-        let file = OpenOptions::new().create(true).append(true).open(&path).map_err(failed)?;
+        let file = OpenOptions::new().create(true).append(true).mode(PRIVATE).open(&path).map_err(failed)?;
         if matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
             return Err(Failed::new(ErrorCode::Conflict, format!("another export is writing {}", path.display())));
         }
