@@ -1,7 +1,7 @@
 //! `stormglass keyspace schema`: the JSON Schema that a keyspace's documents are validated against on write.
 //!
 //! ```text
-//!   set people person.json [--refuse]      show people      remove people
+//!   set people person.json [--warn]      show people      remove people
 //! ```
 
 use std::fs::File;
@@ -36,16 +36,19 @@ pub(crate) enum Schemas {
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
-    stormglass keyspace schema set people person.json            # warn about invalid documents\n  \
-    stormglass keyspace schema set people person.json --refuse   # reject them\n\n\
+    stormglass keyspace schema set people person.json          # reject invalid documents\n  \
+    stormglass keyspace schema set people person.json --warn   # store them, and warn\n\n\
     Existing documents are not affected. JSON Schema drafts 4 to 2020-12 are supported, without external references.")]
 pub(crate) struct SetSchema {
     /// A keyspace created with `--kind document`.
     keyspace: String,
     /// The JSON Schema file.
     file: PathBuf,
-    /// Reject documents that do not match. By default, the writer only gets a warning.
+    /// Store documents that do not match, and only warn the writer.
     #[arg(long)]
+    warn: bool,
+    /// Reject documents that do not match (the default).
+    #[arg(long, conflicts_with = "warn")]
     refuse: bool,
     #[command(flatten)]
     asked: Asked,
@@ -53,8 +56,8 @@ pub(crate) struct SetSchema {
 
 pub(crate) async fn schemas(command: &Schemas, json: bool) -> Result<ExitCode, Failed> {
     match command {
-        Schemas::Set(SetSchema { keyspace, file, refuse, asked }) => {
-            let schema = read(file).and_then(|bytes| schema(bytes, *refuse));
+        Schemas::Set(SetSchema { keyspace, file, warn, asked, .. }) => {
+            let schema = read(file).and_then(|bytes| schema(bytes, !warn));
             let schema = Some(schema.map_err(|error| Failed::usage(format!("{}: {error}", file.display())))?);
             change(Command::SetSchema { keyspace: keyspace.clone(), schema }, asked, json).await
         }

@@ -85,7 +85,11 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(reading(path, "get_schema", "Show the JSON Schema").returns(200, "The schema.", one), get_schema);
     api.add(
         changing(Method::PUT, path, "set_schema", "Validate future writes against a JSON Schema")
-            .takes(&[Parameter::query("refuse", "Reject invalid documents instead of warning.").of(Shape::Switch)])
+            .takes(&[Parameter::query(
+                "refuse",
+                "`false` stores invalid documents, with a warning. The default is `true`.",
+            )
+            .of(Shape::Switch)])
             .body(Media::any_json()),
         set_schema,
     );
@@ -185,7 +189,8 @@ async fn get_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 }
 
 async fn set_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let schema = schema(input.body.to_vec(), input.parameters.switch("refuse")?).map_err(Problem::bad_request)?;
+    let refuses = input.parameters.parsed("refuse", crate::parse::boolean)?.unwrap_or(true);
+    let schema = schema(input.body.to_vec(), refuses).map_err(Problem::bad_request)?;
     commit(&served, &input, Command::SetSchema { keyspace: input.keyspace.clone(), schema: Some(schema) }).await
 }
 
