@@ -51,9 +51,11 @@ fn every_write_honours_its_idempotency_key() {
     );
     served.expect(400, &format!("PUT /v1/documents/shop/a\nIdempotency-Key: {}", "k".repeat(256)), "{}");
     for request in ["PUT /v1/keys/a", "POST /v1/keyspaces/shop/truncate"] {
-        let (status, head, _) = served.ask(&format!("{request}\nIdempotency-Key: k"), b"");
-        assert_eq!((status, header(&head, "stormglass-idempotency")), (200, Some("not-honoured")), "{request}");
+        let refused = served.expect(400, &format!("{request}\nIdempotency-Key: k"), "");
+        assert_eq!(refused["code"], "unsupported_operation", "{request}");
     }
+    served.expect(404, "GET /v1/keys/a", "");
+    assert_eq!(served.expect(200, "GET /v1/documents/shop?count", "")["count"], 1);
     let increment = "increment n --keyspace shop --idempotency-key once";
     assert_eq!(served.must(increment), served.must(increment));
     assert_eq!(served.command("put a b --idempotency-key k").code, 2);

@@ -1,11 +1,11 @@
-//! The header `Idempotency-Key`, and the response header that says whether it was honoured.
+//! The header `Idempotency-Key`. A request is applied at most once with it, or refused.
 //! Only a linearizable keyspace can keep a result together with its write.
 
 use axum::http::{HeaderName, Method};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use stormglass_node::Feature;
 use stormglass_node::metadata::Conflict;
+use stormglass_node::outcome::ErrorCode;
 
 use super::endpoint::{Endpoint, Handler};
 use super::headers::single;
@@ -30,33 +30,26 @@ pub(super) async fn serve<W: Dial>(
     handler: &Handler<W>,
 ) -> Response {
     input.idempotency_key = match honoured_key(endpoint, &served, &input).await {
-        Ok(key) => key,
+        Ok(key) => Some(key),
         Err(problem) => return problem.into_response(),
     };
-    let verdict = if input.idempotency_key.is_some() { "honoured" } else { "not-honoured" };
-    ([(HONOURED, verdict)], handler(served, input).await).into_response()
+    ([(HONOURED, "honoured")], handler(served, input).await).into_response()
 }
 
-async fn honoured_key<W: Dial>(
-    endpoint: &Endpoint,
-    served: &Served<W>,
-    input: &Input,
-) -> Result<Option<Bytes>, Problem> {
+async fn honoured_key<W: Dial>(endpoint: &Endpoint, served: &Served<W>, input: &Input) -> Result<Bytes, Problem> {
+    let refused =
+        |reason: &str| Problem::new(ErrorCode::UnsupportedOperation, format!("{reason}; leave the header out"));
     if !endpoint.takes_idempotency_key() {
-        return Ok(None);
+        return Err(refused("this request cannot honour an Idempotency-Key"));
     }
     // A transaction names its keyspaces in the body, and fails where it cannot run.
-    if endpoint.parameters.iter().any(|parameter| parameter.name == "keyspace") {
-        if served.checked_keyspace(input, |_| Ok(())).await?.settings.conflict != Conflict::Linearizable {
-            return Ok(None);
-        }
-        // Another node may have honoured an earlier attempt, so only the leader can say no.
-        if !served.node.supports(Feature::Transactions) && !input.admin(served).supports(Feature::Transactions).await? {
-            return Ok(None);
-        }
+    if endpoint.parameters.iter().any(|parameter| parameter.name == "keyspace")
+        && served.checked_keyspace(input, |_| Ok(())).await?.settings.conflict != Conflict::Linearizable
+    {
+        return Err(refused("only a linearizable keyspace can honour an Idempotency-Key"));
     }
     let key = single(&input.headers, KEY)?.unwrap_or_default();
     // The IETF's draft has it in quotes, and most clients send it without.
     let key = key.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).unwrap_or(key);
-    Ok(Some(Bytes::from(key.to_string())))
+    Ok(Bytes::from(key.to_string()))
 }

@@ -150,8 +150,8 @@ pub(super) const CONDITIONS: &[Parameter] = &[IF_MATCH, IF_NONE_MATCH];
 
 pub(super) const IDEMPOTENCY_KEY: Parameter = Parameter::header(
     "Idempotency-Key",
-    "1 to 255 bytes. In a linearizable keyspace, a repeat within ten minutes returns the first result. The response header \
-     `Stormglass-Idempotency` says `honoured` or `not-honoured`.",
+    "1 to 255 bytes. In a linearizable keyspace, a repeat within ten minutes returns the first result. Other keyspaces \
+     refuse the header.",
 );
 
 pub(super) const CONTEXT: Parameter = Parameter::header(
