@@ -266,16 +266,17 @@ def bucket_keeps_the_last_backup_before_two_disks_were_lost(cluster: Cluster) ->
     for node in nodes:
         node.kill()
     assert "DEGRADED" in cluster.local("backups", store.url, "--verify").text
-    restored = cluster.local("cluster", "restore", "spare.yaml", "--backups", store.url).text
-    assert f"`--backup {store.complete()[0]['number']}`" in restored, restored
+    restore = [cluster.program, "cluster", "restore", "spare.yaml", "--backups"]
+    refused = cluster.execute([*restore, store.url])
+    assert refused.code == 2 and f"`--backup {store.complete()[0]['number']}`" in refused.text, refused.text
 
     listed = cluster.local("backups", "data/backups/n1", "--json").values
     sound, *later = (backup for backup in listed if "degraded" in backup)
     assert not sound["degraded"] and later and all(backup["degraded"] for backup in later), listed
     assert f"backup {later[0]['number']} is DEGRADED" in cluster.local("backups", "data/backups/n1").text
-    shutil.rmtree(cluster.folder / "spare")
-    restored = cluster.local("cluster", "restore", "spare.yaml", "--backups", "data/backups").text
-    assert f"`--backup {sound['number']}`" in restored, restored
+    refused = cluster.execute([*restore, "data/backups"])
+    assert refused.code == 2 and f"`--backup {sound['number']}`" in refused.text, refused.text
+    assert "DEGRADED" in cluster.local(*restore[1:], "data/backups", "--backup", str(later[-1]["number"])).text
 
 
 def degraded_after_a_gap(store: Seaweed) -> bool:

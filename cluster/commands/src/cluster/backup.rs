@@ -80,7 +80,7 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
     let number = made.manifest.number;
     let Some(defect) = made.manifest.defect() else {
         if made.manifest.is_degraded() {
-            degraded::warn(number, None);
+            degraded::warn(number);
         }
         return Ok(ExitCode::SUCCESS);
     };
@@ -146,7 +146,7 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
         warn_of_newer(&nodes, number).await;
     }
     require_one_backup(&nodes, number).await?;
-    degraded::suggest_another(nodes.iter().map(|node| node.backups.clone()), number).await;
+    degraded::check_choice(nodes.iter().map(|node| node.backups.clone()), number, restore.backup).await?;
     for Restored { config, backups, .. } in &nodes {
         let node = config.node;
         let data = &config.data;

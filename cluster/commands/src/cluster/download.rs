@@ -125,7 +125,7 @@ fn choose(mut backups: Vec<StoredBackup>, arguments: &RestoreCluster) -> Result<
         ));
     }
     if backup.is_degraded() {
-        degraded::warn(backup.number, newest_sound);
+        degraded::admit(backup.number, arguments.backup, newest_sound)?;
     }
     if !backup.is_complete() {
         let StoredBackup { number, nodes, parts, .. } = &backup;

@@ -135,7 +135,7 @@ async fn from_folder(arguments: &RestoreCluster, json: bool) -> Result<ExitCode,
     let source =
         Source::find(world.disk(), backups, arguments.backup, arguments.allow_incomplete).await.map_err(failed)?;
     let folders = std::fs::read_dir(backups).into_iter().flatten().flatten().map(|entry| entry.path());
-    degraded::suggest_another(folders, source.number()).await;
+    degraded::check_choice(folders, source.number(), arguments.backup).await?;
     let mut clients = vec![Client::new(world.clone(), node)];
     for _ in 1..online.concurrency {
         clients.push(connect(address).await?);

@@ -218,7 +218,7 @@ fn show_backup(listed: &Listed, is_degraded: bool, json: bool) {
         }
     });
     if is_degraded && !json {
-        degraded::warn(number, None);
+        degraded::warn(number);
     }
 }
 

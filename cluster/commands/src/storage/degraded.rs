@@ -1,5 +1,5 @@
-//! Warns of degraded backups, and finds the last sound one in the folders of nodes.
-//! The nodes set the mark in each manifest. Nothing here refuses a degraded backup, which may be the only one.
+//! Warns of degraded backups, and makes the operator choose between one and an older sound one.
+//! The nodes set the mark in each manifest. A degraded backup that is the only kind, or that was asked for, is restored.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -8,14 +8,25 @@ use engine::world::World;
 use engine::world::real::RealWorld;
 use stormglass_node::backup::Manifest;
 
+use crate::error::Failed;
 use crate::output::say;
 
-/// `sound` is the newest backup that is not degraded, if the user can choose it instead.
-pub(crate) fn warn(number: u32, sound: Option<u32>) {
-    let advice = sound.map(|sound| format!("; the newest that is not is `--backup {sound}`")).unwrap_or_default();
-    say(&format!(
-        "warning: backup {number} is DEGRADED: it lacks most replicas of some partitions, and may lack acknowledged writes{advice}"
-    ));
+pub(crate) fn warn(number: u32) {
+    say(&format!("warning: {}", describe(number)));
+}
+
+fn describe(number: u32) -> String {
+    format!("backup {number} is DEGRADED: it lacks most replicas of some partitions, and may lack acknowledged writes")
+}
+
+/// Admits the restore of a degraded backup. `asked` is `--backup`, and `sound` the newest backup that is not degraded.
+pub(crate) fn admit(number: u32, asked: Option<u32>, sound: Option<u32>) -> Result<(), Failed> {
+    if let (None, Some(sound)) = (asked, sound) {
+        let choice = format!("choose it with `--backup {number}`, or the newest that is not with `--backup {sound}`");
+        return Err(Failed::usage(format!("{}; {choice}", describe(number))));
+    }
+    warn(number);
+    Ok(())
 }
 
 /// False for a manifest that cannot be read, which the listing and the restore report.
@@ -24,8 +35,12 @@ pub(super) async fn is_marked(folder: &Path, number: u32) -> bool {
     manifest.is_ok_and(|manifest| manifest.is_some_and(|manifest| manifest.is_degraded()))
 }
 
-/// Warns if the backup to restore is degraded, and the folders have one that is not. Folders that cannot be listed are left to the restore.
-pub(crate) async fn suggest_another(folders: impl Iterator<Item = PathBuf>, number: u32) {
+/// Calls [`admit`] if the backup to restore is degraded, and the folders have one that is not. Folders that cannot be listed are left to the restore.
+pub(crate) async fn check_choice(
+    folders: impl Iterator<Item = PathBuf>,
+    number: u32,
+    asked: Option<u32>,
+) -> Result<(), Failed> {
     let mut marks = BTreeMap::<u32, bool>::new();
     for folder in folders {
         let Ok(listed) = stormglass_node::backup::list(&RealWorld::new(), &folder, false).await else { continue };
@@ -36,6 +51,19 @@ pub(crate) async fn suggest_another(folders: impl Iterator<Item = PathBuf>, numb
     }
     let sound = marks.iter().rfind(|(_, is_degraded)| !**is_degraded).map(|(sound, _)| *sound);
     if marks.get(&number) == Some(&true) && sound.is_some() {
-        warn(number, sound);
+        admit(number, asked, sound)?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_degraded_backup_needs_its_number_if_there_is_a_sound_one() {
+        let refusal = admit(9, None, Some(4)).expect_err("a choice");
+        assert!(refusal.message().contains("--backup 9") && refusal.message().contains("--backup 4"));
+        assert!(admit(9, Some(9), Some(4)).is_ok() && admit(9, None, None).is_ok());
     }
 }
