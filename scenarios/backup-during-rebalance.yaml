@@ -9,6 +9,6 @@ network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 5, duration: 10s, rate: 30/s, keys: { count: 64, distribution: uniform }, mix: { read: 10, write: 90 } }
 faults:
   - { every: 700ms..900ms, from: 1s, until: 10s, for: 600ms, metadata: rebalance }
-expect: { lost_writes: 0, ever_lost_writes: 0 }
+expect: { lost_writes: 0 }
 at_least: { read: 1, write: 1 }
 disk: { latency: { median: 1ms, p99: 10ms } }

@@ -9,5 +9,5 @@ operator: { backups: true, foreign_node: true }
 workload: { clients: 3, duration: 14s, rate: 40/s, keys: { count: 64, distribution: uniform } }
 faults:
   - { at: 4s, crash: { node: n3, down: 9s } }
-expect: { lost_writes: 0, ever_lost_writes: 0 }
+expect: { lost_writes: 0 }
 at_least: { read: 50, write: 50 }

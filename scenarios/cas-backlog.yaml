@@ -13,4 +13,4 @@ workload:
   timeout: 300ms
   keys: { count: 1 }
   mix: { read: 20, write: 80, delete: 0 }
-expect: { lost_writes: 0, ever_lost_writes: 0, linearizable: true, availability: ">= 45%" }
+expect: { lost_writes: 0, linearizable: true, availability: ">= 45%" }

@@ -18,5 +18,5 @@ workload:
 faults:
   - { at: 3s, for: 4s, partition: [[n1, n2], [n3, n4, n5]] }
   - { every: 3s..5s, from: 8s, until: 18s, crash: { node: any, power: lost, down: 1s..2s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
 at_least: { delete: 20 }

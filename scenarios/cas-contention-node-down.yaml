@@ -17,7 +17,6 @@ faults:
 expect:
   linearizable: true
   lost_writes: 0
-  ever_lost_writes: 0
   latency:
-    - { kind: read, percentile: p99, during: 6s..24s, is: "<= 150ms" }
-    - { kind: write, percentile: p99, during: 6s..24s, is: "<= 200ms" }
+    - { kind: read, percentile: p99, during: 6s..24s, through: [n1, n2], is: "<= 150ms" }
+    - { kind: write, percentile: p99, during: 6s..24s, through: [n1, n2], is: "<= 200ms" }

@@ -14,6 +14,5 @@ workload:
   mix: { read: 30, write: 70, delete: 0 }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   linearizable: true
   availability: [{ kind: read, during: 5s..80s, is: ">= 85%" }]

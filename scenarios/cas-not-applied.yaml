@@ -17,4 +17,4 @@ faults:
   - { every: 700ms, from: 1s, until: 12s, for: 200ms, full_disk: { node: n1 } }
   - { every: 700ms, from: 1s, until: 12s, for: 200ms, full_disk: { node: n2 } }
   - { at: 0s, for: 12s, delay: { message: client_put, latency: 40ms, share: 10% } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -15,5 +15,5 @@ workload:
   keys: { count: 128, distribution: { zipf: 1.2 } }
   mix: { read: 90, write: 50, delete: 0 }
   coordinators: outsiders
-expect: { lost_writes: 0, ever_lost_writes: 0, linearizable: true, converged: true, availability: ">= 99%" }
+expect: { lost_writes: 0, linearizable: true, converged: true, availability: ">= 99%" }
 at_least: { delete: 0 }

@@ -18,7 +18,6 @@ faults:
   - { at: 2s, crash: { node: n1, power: lost, down: 3s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   linearizable: true
   converged: true
   availability: [{ through: [n2, n3], is: ">= 100%" }]

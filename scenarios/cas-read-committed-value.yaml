@@ -18,4 +18,4 @@ faults:
   - { every: 500ms..2s, for: 100ms..400ms, metadata: new_epoch }
   - { every: 2s..4s, for: 200ms..1s, isolate: { node: any } }
   - { every: 3s..5s, crash: { node: any, power: lost, down: 200ms..1s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, monotonic_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, monotonic_reads: 0, linearizable: true, converged: true }

@@ -16,6 +16,6 @@ faults:
   - { at: 5s, for: 4s, read_only_disk: { node: n1 } }
   - { at: 5s, for: 4s, read_only_disk: { node: n2 } }
   - { at: 9500ms, rolling_restart: { power: kept, down: 200ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true,
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true,
           availability: [{ during: 12s..15s, is: ">= 75%" }] }
 at_least: { delete: 20 }

@@ -18,4 +18,4 @@ faults:
   - { at: 1s, for: 13s, delay: { message: client_reply, to: [n1, n2, n3, n4], latency: 230ms, share: 30% } }
   - { at: 4s, for: 3s, delay: { message: client_metadata, from: [n1, n2, n3, n4], latency: 2s, share: 20% } }
   - { at: 8s, for: 3s, drop: { message: client_reply, to: [n1, n2, n3, n4], share: 20% } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

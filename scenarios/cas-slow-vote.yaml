@@ -14,6 +14,5 @@ workload:
   keys: { count: 200 }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   linearizable: true
   latency: { kind: read, percentile: p50, is: "<= 170ms" }

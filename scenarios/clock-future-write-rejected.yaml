@@ -19,7 +19,6 @@ workload:
   consistency: { read: quorum, write: quorum }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability:

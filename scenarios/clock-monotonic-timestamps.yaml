@@ -21,7 +21,6 @@ faults:
   - { at: 12s, clock_step: { node: n1, by: -200ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

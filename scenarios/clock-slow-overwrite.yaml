@@ -16,5 +16,5 @@ workload:
     - { at: 20s, client: c0, kind: write, key: k0, through: n1 }
     - { at: 21700ms, client: c3, kind: write, key: k0, through: n4 }
     - { at: 23s, client: c1, kind: read, key: k0, through: n1 }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0 }
+expect: { lost_writes: 0, stale_reads: 0 }
 at_least: { read: 1, write: 1 }

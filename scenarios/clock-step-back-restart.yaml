@@ -22,7 +22,6 @@ faults:
   - { every: 300ms..600ms, until: 14s, crash: { node: any, power: kept, down: 20ms..50ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

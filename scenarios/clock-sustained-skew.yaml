@@ -18,7 +18,6 @@ workload:
   consistency: { read: quorum, write: quorum, delete: quorum }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   linearizable: true

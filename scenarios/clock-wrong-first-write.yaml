@@ -22,6 +22,5 @@ faults:
   - { at: 0s, for: 2999ms, isolate: { node: n3 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   availability: [{ kind: write, through: [n3, n5], is: "<= 0%" }]
 at_least: { read: 1, write: 1 }

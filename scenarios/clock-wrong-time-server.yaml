@@ -12,7 +12,6 @@ faults:
   - { at: 4s, crash: { node: n2, power: kept, down: 100ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   linearizable: true
   availability: [{ during: 2s..4s, is: ">= 95%" }, { during: 7s..14s, is: ">= 95%" }]
 at_least: { delete: 50 }

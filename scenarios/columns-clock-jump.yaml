@@ -16,5 +16,5 @@ workload:
 faults:
   - { at: 58300ms, clock_step: { node: n1, by: 60m } }
   - { at: 59500ms, clock_step: { node: n1, by: -60m } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0 }
+expect: { lost_writes: 0, stale_reads: 0 }
 at_least: { read: 1, write: 1 }

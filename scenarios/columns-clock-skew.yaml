@@ -17,4 +17,4 @@ workload:
   consistency: { read: quorum, write: all, delete: all }
 faults:
   - { at: 8s, clock_step: { node: n2, by: -6s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, converged: true }

@@ -8,5 +8,5 @@ network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 10, duration: 20s, rate: 100/s, target: cells, keys: { count: 32, distribution: uniform }, mix: { read: 60, write: 40 } }
 faults:
   - { every: 2s..3s, from: 8s, until: 19s, for: 1s, metadata: rebalance }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0 }
+expect: { lost_writes: 0, stale_reads: 0 }
 clocks: [{ node: n1, skew: 30s }]

@@ -20,4 +20,4 @@ faults:
   - { at: 0s, drop: { message: replica_put, share: 10% } }
   - { every: 1s..2s, for: 600ms, isolate: { node: any } }
   - { every: 4s..6s, crash: { node: any, power: kept, down: 100ms..1s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, monotonic_reads: 0, unhealed: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, monotonic_reads: 0, unhealed: 0, converged: true }

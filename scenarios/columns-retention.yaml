@@ -20,4 +20,4 @@ faults:
   - { every: 3s..5s, from: 8s, until: 26s, crash: { node: any, power: lost, down: 1s..2s } }
   - { at: 15s, wipe: { node: any, down: 500ms } }
   - { every: 9s..11s, for: 3s, metadata: rebalance }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, converged: true }

@@ -21,4 +21,3 @@ expect:
   writes_held_back: ">= 70%"
   latency: { kind: write, percentile: p50, during: 20s..45s, is: ">= 30ms" }
   lost_writes: 0
-  ever_lost_writes: 0

@@ -20,4 +20,3 @@ expect:
   writes_held_back: "<= 50%"
   latency: { kind: write, percentile: p50, during: 20s..45s, is: "<= 15ms" }
   lost_writes: 0
-  ever_lost_writes: 0

@@ -19,4 +19,3 @@ expect:
   writes_held_back: "<= 1%"
   latency: { kind: write, percentile: p99, during: 20s..45s, is: "<= 60ms" }
   lost_writes: 0
-  ever_lost_writes: 0

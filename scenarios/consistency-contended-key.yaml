@@ -18,7 +18,6 @@ faults:
   - { at: 5s, for: 3s, isolate: { node: any } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

@@ -19,7 +19,6 @@ faults:
   - { at: 5s, for: 10s, partition: [[n1, n2], [n3, n4, n5]] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

@@ -17,4 +17,4 @@ workload:
   remembers: true
 faults:
   - { at: 4s, for: 8s, partition: [[n1, n2], [n3, n4, n5]] }
-expect: { monotonic_reads: 0, read_your_writes: 0, stale_reads: ">= 1", lost_writes: 0, ever_lost_writes: 0, availability: ">= 90%" }
+expect: { monotonic_reads: 0, read_your_writes: 0, stale_reads: ">= 1", lost_writes: 0, availability: ">= 90%" }

@@ -17,7 +17,6 @@ faults:
   - { at: 6s, crash: { node: n3, power: lost, down: 6s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   availability:
     - { kind: read, through: [n1, n2], during: 7s..11s, is: "<= 0%" }

@@ -21,7 +21,6 @@ faults:
   - { at: 12s, crash: { node: n2, power: kept, down: 500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: [{ through: [n1, n3], is: ">= 95%" }]

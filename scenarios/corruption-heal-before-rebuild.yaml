@@ -15,4 +15,4 @@ faults:
   - { at: 10s, bit_rot: { node: n1, file: table, bytes: 3 } }
   - { at: 22s, bit_rot: { node: n2, file: table, bytes: 3 } }
   - { at: 38s, wipe: { node: n3, down: 500ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, converged: true }

@@ -10,5 +10,4 @@ faults:
   - { at: 7s, for: 1500ms, misdirected_read: { node: n3, file: table } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   availability: [{ kind: read, through: [n2, n3], during: 11s..14s, is: ">= 99%" }]

@@ -21,7 +21,6 @@ faults:
   - { at: 10s, crash: { node: n1, power: lost, down: 5ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: [{ during: 11s..20s, through: [n2, n3], is: ">= 95%" }]

@@ -7,4 +7,4 @@ cluster: { nodes: 1, replication: 1, partitions: 1, metadata: true }
 workload: { clients: 4, duration: 20s, rate: 60/s, keys: { count: 500, distribution: uniform }, mix: { read: 40, write: 60 } }
 faults:
   - { at: 12s, for: 6s, short_read: { node: n1, file: table } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, availability: [{ during: 19s..20s, is: ">= 100%" }] }
+expect: { lost_writes: 0, stale_reads: 0, availability: [{ during: 19s..20s, is: ">= 100%" }] }

@@ -17,7 +17,6 @@ faults:
   - { every: 400ms..900ms, until: 23s, crash: { node: any, power: kept, down: 100ms..400ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

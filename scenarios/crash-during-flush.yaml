@@ -22,7 +22,6 @@ faults:
   - { when: { node: n3, operation: sync_dir, count: 2 }, from: 13s, crash: { node: all, power: lost, down: 100ms..300ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 80%"

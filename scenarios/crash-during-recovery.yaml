@@ -22,7 +22,6 @@ faults:
     crash: { node: all, power: lost, down: 50ms..300ms, again: { after: 100us..150ms, times: 3 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 50%"

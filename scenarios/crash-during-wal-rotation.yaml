@@ -21,7 +21,6 @@ faults:
   - { every: 500ms..1s, until: 11s, crash: { node: all, power: lost, down: 20ms..100ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 40%"

@@ -16,4 +16,4 @@ faults:
   - { at: 2s, rolling_restart: { power: kept, down: 300ms, between: 1s } }
   - { at: 8s, rolling_restart: { power: kept, down: 300ms, between: 1s } }
   - { at: 14s, rolling_restart: { power: kept, down: 300ms, between: 1s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, availability: ">= 75%" }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, availability: ">= 75%" }

@@ -22,7 +22,6 @@ faults:
   - { every: 500ms..900ms, until: 17s, crash: { node: all, power: lost, down: 5ms..20ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 30%"

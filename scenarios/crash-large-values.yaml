@@ -19,7 +19,6 @@ faults:
   - { every: 2s..4s, until: 18s, crash: { node: any, power: lost, down: 200ms..800ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 60%"

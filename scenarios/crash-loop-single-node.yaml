@@ -19,7 +19,6 @@ faults:
   - { every: 1s..3s, until: 23s, crash: { node: n1, power: lost, down: 50ms..400ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

@@ -18,7 +18,6 @@ faults:
   - { every: 3s..5s, until: 22s, for: 500ms..3s, pause: { node: any } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

@@ -22,7 +22,6 @@ faults:
   - { at: 19s, crash: { node: n5, power: lost, down: 1s..2s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 80%"

@@ -23,7 +23,6 @@ faults:
   - { at: 18s, crash: { node: n6, power: lost, down: 3s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 75%"

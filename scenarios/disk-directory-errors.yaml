@@ -16,4 +16,4 @@ workload:
 faults:
   - { at: 2s, for: 1s, directory_error: { node: n1, share: 20% } }
   - { at: 3s, crash: { node: n1, power: lost, down: 100ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true }

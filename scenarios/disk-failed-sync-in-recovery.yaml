@@ -10,5 +10,5 @@ faults:
   - { at: 2s, for: 12s, disk_error: { node: n1, operation: sync, file: wal, share: 50% } }
   - { at: 2s, for: 12s, disk_error: { node: n2, operation: sync, file: wal, share: 50% } }
   - { at: 2s, for: 12s, disk_error: { node: n3, operation: sync, file: wal, share: 50% } }
-expect: { lost_writes: 0, ever_lost_writes: 0, linearizable: true }
+expect: { lost_writes: 0, linearizable: true }
 at_least: { read: 5, write: 15 }

@@ -17,7 +17,6 @@ faults:
   - { at: 8s, crash: { node: n1, power: lost, down: 200ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 95%"

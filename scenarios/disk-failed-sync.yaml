@@ -20,7 +20,6 @@ faults:
   - { at: 8s, crash: { node: all, power: lost, down: 200ms..500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 80%"

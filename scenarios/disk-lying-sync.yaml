@@ -21,5 +21,4 @@ faults:
   - { at: 12s, crash: { node: n2, power: lost, down: 500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   converged: true

@@ -19,6 +19,5 @@ faults:
   - { at: 5s, for: 8s, disk_error: { node: n2, operation: read, file: table } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   availability: [{ kind: read, is: ">= 99%" }]
   converged: true

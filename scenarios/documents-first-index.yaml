@@ -14,4 +14,4 @@ workload:
   keys: { count: 12, distribution: uniform }
   mix: { read: 20, write: 70, delete: 10 }
   consistency: { read: quorum, write: quorum }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

@@ -19,4 +19,4 @@ faults:
   - { every: 5s..7s, for: 2s, metadata: rebalance }
   - { every: 2s..4s, for: 500ms, isolate: { node: any } }
 at_least: { delete: 10 }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -17,4 +17,4 @@ workload:
   consistency: { read: quorum, write: quorum }
 faults:
   - { every: 4s..8s, crash: { node: any, power: lost, down: 100ms..500ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -20,7 +20,6 @@ faults:
   - { at: 9s, for: 3s, isolate: { node: any } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   linearizable: true

@@ -19,7 +19,6 @@ faults:
   - { at: 14s, crash: { node: all, power: lost, down: 200ms..1s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 60%"

@@ -21,7 +21,7 @@ faults:
   - { at: 5s, crash: { node: all, power: lost, down: 200ms } }
   - { at: 14500ms, crash: { node: all, power: lost, down: 200ms } }
 expect:
+  lost_final_writes: ">= 1"
   lost_writes: ">= 1"
-  ever_lost_writes: ">= 1"
   linearizable: false
   converged: true

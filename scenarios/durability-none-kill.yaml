@@ -19,7 +19,6 @@ faults:
   - { every: 2s..4s, from: 8s, until: 19s, crash: { node: any, power: kept, down: 100ms..1s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 60%"

@@ -20,7 +20,7 @@ workload:
 faults:
   - { at: 10s, crash: { node: all, power: lost, down: 100ms..300ms } }
 expect:
+  lost_final_writes: ">= 1"
   lost_writes: ">= 1"
-  ever_lost_writes: ">= 1"
   linearizable: false
   converged: true

@@ -21,7 +21,6 @@ faults:
   - { every: 700ms..1500ms, until: 14s, crash: { node: all, power: lost, down: 50ms..200ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 40%"

@@ -15,4 +15,4 @@ workload:
 faults:
   - { at: 2s, for: 55s, delay: { latency: 15s, message: replica_hints, share: 50% } }
   - { every: 5s..9s, from: 3s, until: 50s, for: 1s..3s, isolate: { node: any } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -15,5 +15,5 @@ workload:
 faults:
   - { at: 5s, crash: { node: n2, power: kept, down: 8s } }
   - { at: 12s, for: 10s, full_disk: { node: n2 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, missing_rows: "<= 150", converged: true }
+expect: { lost_writes: 0, missing_rows: "<= 150", converged: true }
 at_least: { write: 2000 }

@@ -18,5 +18,5 @@ faults:
   - { at: 12s, crash: { node: n2, power: kept, down: 4s } }
   - { at: 18s, for: 4s, isolate: { node: n3 } }
   - { at: 24s, for: 4s, isolate: { node: any } }
-expect: { lost_writes: 0, ever_lost_writes: 0, missing_rows: "<= 60", converged: true }
+expect: { lost_writes: 0, missing_rows: "<= 60", converged: true }
 at_least: { write: 2000 }

@@ -14,5 +14,5 @@ workload:
   mix: { write: 90, delete: 10 }
 faults:
   - { at: 5s, crash: { node: n2, power: kept, down: 15s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, missing_rows: "<= 60", converged: true }
+expect: { lost_writes: 0, missing_rows: "<= 60", converged: true }
 at_least: { write: 2000 }

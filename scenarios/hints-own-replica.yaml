@@ -13,5 +13,5 @@ workload:
   mix: { write: 100 }
 faults:
   - { at: 5s, for: 3s, stalled_disk: { node: n3 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, missing_rows: "<= 60", converged: true }
+expect: { lost_writes: 0, missing_rows: "<= 60", converged: true }
 at_least: { write: 2000 }

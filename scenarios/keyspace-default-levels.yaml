@@ -14,5 +14,5 @@ workload:
 faults:
   - { every: 2s..4s, for: 300ms..800ms, metadata: crash_leader }
   - { every: 3s..5s, for: 300ms..800ms, isolate: { node: any } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, converged: true }
 at_least: { read: 100, write: 50, delete: 1 }

@@ -15,5 +15,5 @@ faults:
   - { every: 3s..5s, until: 9s, for: 500ms..1s, metadata: crash_leader }
   - { every: 4s..7s, for: 500ms..2s, isolate: { node: any } }
   - { at: 11s, wipe: { node: n2, down: 500ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
 at_least: { read: 100, write: 100, delete: 10 }

@@ -15,4 +15,4 @@ workload:
 faults:
   - { every: 2s..4s, for: 500ms..1s, metadata: crash_leader }
   - { every: 1s..3s, for: 500ms, metadata: new_epoch }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

@@ -19,7 +19,6 @@ faults:
   - { every: 5s..9s, for: 1s..2s, metadata: isolate_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 40%"

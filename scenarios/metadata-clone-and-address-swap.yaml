@@ -6,4 +6,4 @@ seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
 operator: { clone: true, swap_addresses: true, backups: false }
 workload: { clients: 5, duration: 24s, target: registers, rate: 40/s, keys: { count: 50, distribution: uniform }, mix: { read: 40, write: 60 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, linearizable: true, recovers_within: 4s, availability: [{ during: 18s..24s, kind: read, is: ">= 95%" }] }
+expect: { lost_writes: 0, linearizable: true, recovers_within: 4s, availability: [{ during: 18s..24s, kind: read, is: ">= 95%" }] }

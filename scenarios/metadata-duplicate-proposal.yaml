@@ -18,5 +18,5 @@ workload:
   mix: { read: 40, write: 55, delete: 5 }
 faults:
   - { every: 2s..4s, from: 2s, until: 18s, for: 600ms..1s, metadata: isolate_leader }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
 at_least: { delete: 10 }

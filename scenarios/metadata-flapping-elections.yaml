@@ -19,7 +19,6 @@ faults:
   - { at: 8s, for: 10s, partition_one_way: { from: [n2], to: [n1, n3, n4, n5] } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 70%"

@@ -16,7 +16,6 @@ faults:
   - { every: 3s..5s, for: 1s..2500ms, metadata: isolate_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 45%"

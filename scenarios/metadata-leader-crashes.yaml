@@ -18,7 +18,6 @@ faults:
   - { every: 3s..6s, for: 500ms..2s, metadata: crash_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 60%"

@@ -17,7 +17,6 @@ faults:
   - { every: 1s..2s, for: 500ms, metadata: transfer_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 85%"

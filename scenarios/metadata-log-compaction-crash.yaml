@@ -15,4 +15,4 @@ workload:
   mix: { read: 20, write: 80 }
 faults:
   - { every: 700ms..1200ms, from: 1s, crash: { node: any, power: lost, down: 1ms..10ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

@@ -18,7 +18,6 @@ faults:
   - { at: 8s, crash: { node: n3, power: kept, down: 10s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: [{ during: 9s..13s, through: [n4, n5], is: "<= 0%" }, { during: 22s..30s, is: ">= 95%" }]

@@ -19,7 +19,6 @@ faults:
   - { at: 9500ms, for: 6s, partition: [[n1, n3], [n2]] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 40%"

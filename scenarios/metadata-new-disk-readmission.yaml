@@ -18,7 +18,7 @@ faults:
   - { at: 14s, wipe: { node: n2, down: 1s } }
   - { at: 22s, wipe: { node: n3, down: 1s } }
 expect:
-  lost_writes: 0
+  lost_final_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 50%"

@@ -17,7 +17,6 @@ faults:
   - { every: 5s..7s, for: 4s..4900ms, metadata: strand_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

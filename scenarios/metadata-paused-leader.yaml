@@ -16,7 +16,6 @@ faults:
   - { every: 4s..6s, for: 1500ms..3s, metadata: pause_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 40%"

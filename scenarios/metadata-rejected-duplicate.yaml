@@ -16,4 +16,4 @@ workload:
   mix: { read: 40, write: 60 }
 faults:
   - { every: 1s..3s, crash: { node: any, power: kept, down: 10ms..100ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

@@ -16,7 +16,6 @@ faults:
   - { at: 16s, rolling_restart: { power: lost, down: 500ms, between: 2s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 70%"

@@ -18,7 +18,6 @@ faults:
   - { every: 5s..8s, for: 500ms..1500ms, metadata: crash_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

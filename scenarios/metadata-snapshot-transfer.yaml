@@ -22,7 +22,6 @@ faults:
   - { every: 5s..8s, for: 2s..4s, isolate: { node: any } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -13,7 +13,6 @@ faults:
   - { at: 2500ms, for: 2s, metadata: rebalance }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -20,7 +20,6 @@ faults:
   - { every: 60ms..300ms, from: 3s, until: 45s, crash: { node: any, power: lost, down: 1ms..10ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -21,7 +21,6 @@ faults:
   - { when: { node: n1, operation: append, file: wal, count: 1 }, from: 21s, crash: { node: all, power: lost, down: 100ms..500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 50%"

@@ -19,7 +19,6 @@ faults:
   - { every: 4s..7s, for: 500ms..1500ms, metadata: crash_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 50%"

@@ -21,7 +21,6 @@ faults:
   - { at: 5s, for: 10s, partition: [[n1, n2, n3], [n4, n5, n6]] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: ">= 1"
   converged: true
   availability: [{ during: 5s..15s, is: ">= 99%" }]

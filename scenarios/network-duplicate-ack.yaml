@@ -10,5 +10,4 @@ faults:
   - { at: 3s, crash: { node: n3, down: 2900ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   availability: [{ kind: write, during: 3.1s..4.5s, is: "<= 0%" }]

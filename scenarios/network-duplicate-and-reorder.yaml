@@ -20,7 +20,6 @@ faults:
   - { at: 8s, for: 4s, network: { duplicate: 60%, loss: 2% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

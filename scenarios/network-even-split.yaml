@@ -18,7 +18,6 @@ faults:
   - { at: 6s, for: 6s, partition: [[n1, n2], [n3, n4]] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

@@ -17,7 +17,6 @@ faults:
   - { every: 1s..2s, until: 23s, for: 300ms..900ms, partition: [[n1, n2], [n3, n4, n5]] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

@@ -17,7 +17,6 @@ faults:
   - { at: 4s, for: 10s, majorities_ring: {} }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 50%"

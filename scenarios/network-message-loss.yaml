@@ -17,7 +17,6 @@ faults:
   - { at: 500ms, for: 19s, network: { loss: 10%, duplicate: 5% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 50%"

@@ -17,7 +17,6 @@ faults:
   - { at: 5s, for: 10s, isolate: { node: n1 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability:

@@ -19,7 +19,6 @@ faults:
   - { at: 12s, for: 5s, partition_one_way: { from: [n1, n3], to: [n2] } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

@@ -10,4 +10,4 @@ faults:
   - { at: 2s, for: 900ms, pause: { node: n3 } }
   - { at: 2s, crash: { node: n1, down: 50ms } }
   - { at: 2400ms, crash: { node: n1, down: 50ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0 }
+expect: { lost_writes: 0, stale_reads: 0 }

@@ -15,7 +15,6 @@ workload:
   mix: { read: 50, write: 50 }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

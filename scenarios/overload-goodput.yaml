@@ -23,7 +23,6 @@ faults:
   - { at: 4s, for: 20s, throttled_disk: { node: n3, bytes_per_second: 200000 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   availability:
     - { kind: write, during: 12s..24s, is: ">= 65%" }
     - { kind: write, during: 26s..40s, is: ">= 99%" }

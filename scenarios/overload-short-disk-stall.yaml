@@ -18,4 +18,3 @@ faults:
 expect:
   availability: { during: 1s..15s, is: ">= 100%" }
   lost_writes: 0
-  ever_lost_writes: 0

@@ -20,6 +20,5 @@ at_least: { read: 20, write: 80 }
 expect:
   memory: "<= 48MiB"
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   converged: true

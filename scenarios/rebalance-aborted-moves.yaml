@@ -6,6 +6,6 @@ about: >-
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
 workload: { target: keyspace, clients: 8, duration: 10s, rate: 100/s, keys: { count: 16 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
 # The simulated operator runs only when no minimum of operations is required, because nodes may be down.
 at_least: { read: 0, write: 0, delete: 0 }

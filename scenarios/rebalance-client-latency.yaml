@@ -17,7 +17,6 @@ faults:
   - { at: 10s, for: 25s, metadata: rebalance }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   latency:

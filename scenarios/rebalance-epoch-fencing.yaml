@@ -17,7 +17,6 @@ faults:
   - { every: 3s..5s, for: 500ms..2s, isolate: { node: any } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 70%"

@@ -16,4 +16,4 @@ faults:
   - { every: 4s..5s, for: 1s..2s, partition: [[n1, n2], [n3, n4, n5]] }
   - { every: 5s..7s, for: 1s..2s, partition: [[n1, n3], [n2, n4, n5]] }
   - { every: 6s..8s, for: 1s..2s, partition: [[n4, n5], [n1, n2, n3]] }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

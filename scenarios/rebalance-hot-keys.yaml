@@ -14,4 +14,4 @@ workload:
   mix: { read: 50, write: 50 }
 faults:
   - { every: 100ms..300ms, for: 20ms..90ms, metadata: new_epoch }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

@@ -15,4 +15,4 @@ workload:
 faults:
   - { at: 2s, for: 34s, metadata: rebalance }
   - { every: 1s..1500ms, from: 2s, until: 32s, for: 200ms..400ms, metadata: crash_leader }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

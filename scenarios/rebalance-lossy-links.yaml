@@ -15,4 +15,4 @@ workload:
 faults:
   - { at: 500ms, for: 19s, drop: { message: replica_put, share: 40% } }
   - { every: 4s..5s, for: 3s..4s, metadata: rebalance }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

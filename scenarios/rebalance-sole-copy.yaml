@@ -16,4 +16,4 @@ workload:
 faults:
   - { every: 4s..6s, from: 1s, until: 26s, for: 500ms..1s, isolate: { node: any } }
   - { every: 4s..6s, from: 2s, until: 26s, for: 200ms..1s, metadata: rebalance }
-expect: { lost_writes: 0, ever_lost_writes: 0, converged: true }
+expect: { lost_writes: 0, converged: true }

@@ -10,4 +10,4 @@ faults:
   - { at: 2s, for: 1s, isolate: { node: n4 } }
   - { at: 2900ms, crash: { node: n4, power: kept, down: 4s } }
   - { at: 3s, for: 10s, metadata: rebalance }
-expect: { lost_writes: 0, ever_lost_writes: 0 }
+expect: { lost_writes: 0 }

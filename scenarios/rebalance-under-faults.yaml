@@ -20,4 +20,4 @@ faults:
   - { every: 7s..11s, from: 29s, for: 500ms..2s, metadata: crash_leader }
   - { every: 5s..9s, for: 1s..3s, isolate: { node: any } }
   - { at: 32s, wipe: { node: n2, down: 500ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

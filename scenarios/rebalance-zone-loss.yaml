@@ -21,7 +21,6 @@ faults:
   - { at: 6s, wipe: { node: n6, down: 8s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

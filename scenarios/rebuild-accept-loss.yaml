@@ -12,5 +12,5 @@ faults:
   - { at: 500ms, for: 3s, isolate: { node: n2 } }
   - { at: 3500ms, wipe: { node: n3, down: 100ms } }
   - { at: 9s, for: 4s, isolate: { node: n1 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true }
 at_least: { read: 50, write: 50 }

@@ -21,6 +21,5 @@ faults:
 expect:
   stale_reads: 0
   lost_writes: 0
-  ever_lost_writes: 0
   linearizable: true
   converged: true

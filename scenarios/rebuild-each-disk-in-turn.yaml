@@ -24,7 +24,6 @@ faults:
   - { at: 42s, wipe: { node: n2, down: 20ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   linearizable: true

@@ -18,4 +18,4 @@ faults:
   - { at: 1s, for: 4s, drop: { message: replica_put, to: n3 } }
   - { at: 5s, wipe: { node: n1, down: 5ms } }
   - { at: 5s, for: 7s, drop: { message: replica_fill, from: n1, to: n2 } }
-expect: { stale_reads: 0, lost_writes: 0, ever_lost_writes: 0, linearizable: true, converged: true }
+expect: { stale_reads: 0, lost_writes: 0, linearizable: true, converged: true }

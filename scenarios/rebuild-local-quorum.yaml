@@ -24,5 +24,5 @@ faults:
   - { at: 9s, for: 1s, partition: [[n1, n2, n3], [n4, n5], [n6]] }
   - { at: 9300ms, crash: { node: n4, power: kept, down: 25s } }
   - { at: 9400ms, wipe: { node: n5, down: 2s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0 }
+expect: { lost_writes: 0, stale_reads: 0 }
 at_least: { read: 1, write: 1 }

@@ -17,4 +17,4 @@ workload:
 faults:
   - { at: 4s, for: 8s, isolate: { node: n3 } }
   - { at: 5s, for: 6s, unmount: { node: n1 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }

@@ -17,4 +17,4 @@ workload:
 faults:
   - { at: 5s, for: 2s, unmount: { node: n1 } }
   - { at: 14s, for: 10s, unmount: { node: n2 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -18,7 +18,6 @@ faults:
   - { at: 11s, crash: { node: n5, power: lost, down: 9s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   missing_rows: "<= 100"
   latency:

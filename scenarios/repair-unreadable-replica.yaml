@@ -15,4 +15,4 @@ workload:
 faults:
   - { at: 15s, bit_rot: { node: n2, file: table, bytes: 12 } }
   - { at: 20s, for: 9s, isolate: { node: n2 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0 }
+expect: { lost_writes: 0, stale_reads: 0 }

@@ -15,4 +15,4 @@ workload:
 faults:
   - { at: 0s, for: 18s, delay: { message: replica_put, latency: 60ms, share: 60% } }
   - { at: 0s, for: 18s, delay: { message: replica_get, latency: 8ms, share: 40% } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, monotonic_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, monotonic_reads: 0, linearizable: true, converged: true }

@@ -21,7 +21,6 @@ faults:
   - { when: { message: write_back, after: heal }, for: 500ms, drop: { message: write_back } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

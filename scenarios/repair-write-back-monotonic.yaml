@@ -17,7 +17,6 @@ workload:
   consistency: { read: quorum, write: quorum }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

@@ -21,7 +21,6 @@ faults:
   - { at: 2s, for: 9s, drop: { message: replica_put, to: n3, share: 30% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: { kind: read, is: ">= 99%" }

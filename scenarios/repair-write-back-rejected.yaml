@@ -19,7 +19,6 @@ faults:
   - { at: 2s, for: 9s, delay: { message: write_back, to: [n1, n3], latency: 100ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

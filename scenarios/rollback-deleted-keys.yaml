@@ -15,4 +15,4 @@ workload:
 faults:
   - { at: 20s, crash: { node: n1, power: lost, down: 100ms } }
   - { at: 45s, restore_backup: { node: n1, taken: 15s, down: 100ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -9,4 +9,4 @@ workload: { clients: 6, duration: 70s, rate: 100/s, target: carts, keys: { count
 faults:
   - { at: 21s, crash: { node: n1, down: 100ms } }
   - { at: 60s, restore_backup: { node: n1, taken: 20s, down: 100ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, resurrections: 0 }
+expect: { lost_writes: 0, resurrections: 0 }

@@ -13,4 +13,4 @@ workload:
   rate: 60/s
   keys: { count: 20, distribution: uniform }
   mix: { read: 50, write: 50 }
-expect: { lost_writes: 0, ever_lost_writes: 0, converged: true }
+expect: { lost_writes: 0, converged: true }

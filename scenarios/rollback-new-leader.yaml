@@ -11,4 +11,4 @@ faults:
   - { at: 4s, for: 5s, isolate: { node: n2 } }
   - { at: 8800ms, crash: { node: all, down: 100ms } }
   - { at: 9s, restore_backup: { node: n1, taken: 2500ms, down: 100ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true }

@@ -20,5 +20,4 @@ faults:
   - { at: 12s, restore_backup: { node: n2, taken: 4s, down: 500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   converged: true

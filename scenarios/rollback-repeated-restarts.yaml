@@ -13,4 +13,4 @@ faults:
   - { at: 12s, restore_backup: { node: n1, taken: 3s, down: 100ms } }
   - { at: 14s, crash: { node: n1, down: 100ms } }
   - { at: 16s, crash: { node: n1, down: 100ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true }

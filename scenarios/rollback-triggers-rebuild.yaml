@@ -18,4 +18,4 @@ faults:
   - { at: 6s, crash: { node: n1, power: lost, down: 100ms } }
   - { at: 12s, for: 6s, isolate: { node: n3 } }
   - { at: 19s, restore_backup: { node: n1, taken: 5s, down: 100ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -21,4 +21,4 @@ faults:
   - { at: 5s, drop: { message: replica_hints } }
   - { at: 9700ms, crash: { node: all, power: kept, down: 100ms } }
   - { at: 9900ms, restore_backup: { node: n3, taken: 1200ms, down: 100ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true }

@@ -11,4 +11,4 @@ faults:
   - { at: 7s, for: 5s, isolate: { node: n2 } }
   - { at: 12s, for: 10s, partition: [[n1, n2], [n3, n4, n5]] }
   - { at: 12s, restore_backup: { node: n1, taken: 3s, down: 100ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true }
+expect: { lost_writes: 0, stale_reads: 0, linearizable: true }

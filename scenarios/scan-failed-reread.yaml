@@ -19,7 +19,6 @@ faults:
   - { at: 1s, for: 9s, drop: { message: replica_put, share: 20% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -18,4 +18,4 @@ faults:
   - { every: 4s..6s, until: 18s, crash: { node: any, power: lost, down: 300ms..1s } }
   - { at: 9s, wipe: { node: any, down: 500ms } }
   - { every: 6s..8s, for: 2s, metadata: rebalance }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, converged: true }

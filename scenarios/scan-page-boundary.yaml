@@ -16,7 +16,6 @@ workload:
   read_by: scan
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -18,7 +18,6 @@ faults:
   - { at: 8s, crash: { node: n3, power: lost, down: 1s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   linearizable: true

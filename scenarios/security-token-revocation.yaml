@@ -8,4 +8,4 @@ operator: { access: true, backups: false }
 workload: { clients: 3, duration: 24s, rate: 40/s, mix: { read: 50, write: 50 } }
 faults:
   - { at: 3s, for: 15s, partition: [[n1, n2], [n3]] }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, recovers_within: 4s }
+expect: { lost_writes: 0, stale_reads: 0, recovers_within: 4s }

@@ -15,4 +15,4 @@ workload:
   mix: { read: 30, write: 70 }
 faults:
   - { at: 5s, for: 5s, partition: [[n1, n2], [n3, n4, n5]] }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, converged: true }

@@ -17,4 +17,4 @@ workload:
 faults:
   - { at: 3s, for: 4s, partition: [[n1, n2], [n3, n4, n5]] }
   - { every: 3s..5s, from: 8s, until: 18s, crash: { node: any, power: lost, down: 1s..2s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, converged: true }

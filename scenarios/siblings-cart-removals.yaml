@@ -17,4 +17,4 @@ workload:
 faults:
   - { every: 1s..2s, for: 500ms..1s, isolate: { node: any } }
   - { every: 3s..5s, from: 8s, until: 18s, crash: { node: any, power: lost, down: 1s..2s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, converged: true }

@@ -11,4 +11,4 @@ faults:
   - { at: 2s, wipe: { node: n1, down: 20ms } }
   - { at: 6s, wipe: { node: n2, down: 20ms } }
   - { at: 10s, wipe: { node: n3, down: 20ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, resurrections: 0 }
+expect: { lost_writes: 0, resurrections: 0 }

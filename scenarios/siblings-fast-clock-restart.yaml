@@ -12,5 +12,4 @@ faults:
   - { at: 2200ms, clock_step: { node: n1, by: -18000s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   availability: [{ during: 6s..9s, kind: write, is: ">= 95%" }]

@@ -10,5 +10,4 @@ faults:
   - { at: 4s, clock_step: { node: n3, by: -3600s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   availability: [{ during: 5s..8s, kind: write, is: ">= 95%" }]

@@ -10,4 +10,4 @@ faults:
   - { at: 2s, for: 5s, isolate: { node: n4 } }
   - { at: 3s, for: 10s, metadata: rebalance }
   - { at: 1s, for: 14s, drop: { message: replica_hints } }
-expect: { lost_writes: 0, ever_lost_writes: 0 }
+expect: { lost_writes: 0 }

@@ -17,4 +17,4 @@ workload:
 faults:
   - { at: 3s, for: 8s, partition: [[n1, n2], [n3, n4, n5]] }
   - { at: 14s, for: 7s, isolate: { node: n4 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, converged: true }
+expect: { lost_writes: 0, converged: true }

@@ -9,5 +9,4 @@ faults:
   - { at: 4s, crash: { node: n2, down: 3s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   availability: [{ kind: write, through: [n1, n3, n4, n5], during: 4.5s..6.5s, is: "100%" }]

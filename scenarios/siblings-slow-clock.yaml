@@ -13,4 +13,4 @@ workload:
   target: carts
   keys: { count: 500, distribution: uniform }
   mix: { read: 30, write: 40, delete: 30 }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0 }
+expect: { lost_writes: 0, stale_reads: 0 }

@@ -8,4 +8,4 @@ workload: { clients: 2, duration: 10s }
 faults:
   - { at: 2s, crash: { node: n1, down: 1s, power: lost } }
   - { at: 6s, wipe: { node: n2 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, converged: true }
+expect: { lost_writes: 0, converged: true }

@@ -24,7 +24,6 @@ faults:
   - { at: 9s, for: 3s, partition: [[n1, n2], [n3, n4, n5]] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   linearizable: true

@@ -21,7 +21,6 @@ faults:
   - { every: 2s..4s, until: 23s, crash: { node: any, power: lost, down: 200ms..1s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   linearizable: true

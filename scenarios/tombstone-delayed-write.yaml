@@ -15,4 +15,4 @@ faults:
   - { at: 2s, for: 55s, delay: { latency: 15s, message: write_back, share: 50% } }
   - { at: 2s, for: 55s, delay: { latency: 15s, message: replica_put, share: 5% } }
   - { every: 7s..11s, for: 2s..3s, isolate: { node: any } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -17,4 +17,4 @@ faults:
   - { at: 0s, for: 30s, drop: { message: write_back, to: n2 } }
   - { every: 5s..8s, from: 4s, until: 25s, bit_rot: { node: n2, file: table, bytes: 8 } }
   - { every: 5s..8s, from: 3s, until: 25s, for: 2s..4s, isolate: { node: n2 } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0 }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0 }

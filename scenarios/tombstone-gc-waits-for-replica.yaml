@@ -16,4 +16,4 @@ workload:
 faults:
   - { at: 0s, for: 55s, drop: { message: replica_hints } }
   - { at: 10s, crash: { node: any, down: 30s..40s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -19,4 +19,4 @@ faults:
   - { every: 9s..13s, for: 2s..6s, isolate: { node: any } }
   - { at: 25s, wipe: { node: any, down: 500ms } }
   - { every: 17s..23s, for: 5s, metadata: rebalance }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, converged: true }

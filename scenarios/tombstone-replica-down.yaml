@@ -14,4 +14,4 @@ workload:
   mix: { read: 40, write: 20, delete: 40 }
 faults:
   - { at: 10s, crash: { node: n2, power: lost, down: 30s } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

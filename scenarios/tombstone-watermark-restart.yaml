@@ -16,4 +16,4 @@ faults:
   - { at: 2s, for: 55s, delay: { latency: 15s, message: write_back, share: 50% } }
   - { at: 2s, for: 55s, delay: { latency: 15s, message: replica_put, share: 5% } }
   - { every: 5s..8s, from: 20s, until: 55s, crash: { node: any, power: lost, down: 200ms..500ms } }
-expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }

@@ -17,6 +17,5 @@ faults:
   - { every: 400ms..900ms, until: 7s, crash: { node: any, power: lost, down: 50ms..300ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   linearizable: true
   converged: true

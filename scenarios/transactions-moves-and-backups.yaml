@@ -19,6 +19,5 @@ faults:
   - { at: 4s, for: 2s, metadata: rebalance }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   linearizable: true
   converged: true

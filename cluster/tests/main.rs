@@ -13,6 +13,7 @@ mod changing_members;
 mod client;
 mod client_commands;
 mod corruption;
+mod defaults;
 mod demo;
 mod deployment;
 mod durability;

@@ -28,7 +28,7 @@ fn quorums_survive_one_down_node_and_read_repair_updates_it() {
     assert_eq!(refused.code, 4, "level all is unavailable: {refused:?}");
     assert!(refused.err.contains("n3  did not answer"), "{refused:?}");
     let refused = stormglass(&["put", "other", "x", "--node", &n2, "--consistency", "all", "--json", "--report"]);
-    assert_eq!(refused.code, 4, "level all is unavailable: {refused:?}");
+    assert_eq!(refused.code, 3, "it is not applied, because level all is unavailable: {refused:?}");
 
     // Only n2 knows what n3 has missed. Without n2, nothing but a read can repair n3, and every quorum includes n3.
     second.kill();

@@ -54,7 +54,6 @@ faults:
   - { at: 3.110676s, for: 889.324ms, metadata: drain }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

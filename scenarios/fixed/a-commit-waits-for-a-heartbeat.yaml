@@ -88,7 +88,6 @@ faults:
   - { at: 4.403628s, for: 1.153618s, metadata: strand_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

@@ -65,7 +65,6 @@ faults:
   - { every: 1.071602s..3s, from: 0s, until: 10s, for: 100ms..971.602ms, metadata: new_epoch }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

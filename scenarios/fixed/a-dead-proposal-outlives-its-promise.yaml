@@ -78,7 +78,6 @@ faults:
   - { at: 1us, delay: { message: client_reply, to: [n1, n2, n3, n4], share: 40%, latency: { median: 5ms, p99: 50ms } } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

@@ -25,7 +25,6 @@ machines: [{ disk: 480000B/s, iops: 1000, ordered: false }]
 load: { spikes: [{ during: 1s..4s, rate: 300/s }] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

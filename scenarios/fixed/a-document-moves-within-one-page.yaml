@@ -29,7 +29,6 @@ faults:
   - { when: { node: n6, operation: sync, file: wal, count: 33 }, from: 8.351685s, crash: { node: n6, power: lost, down: 10ms..500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

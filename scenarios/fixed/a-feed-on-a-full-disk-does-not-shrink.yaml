@@ -71,7 +71,6 @@ faults:
   - { at: 817.839ms, for: 556.523ms, delay: { message: client_scan, to: [n3], share: 50%, latency: { median: 5ms, p99: 25ms } } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   converged: true

@@ -61,7 +61,6 @@ faults:
   - { at: 4.522723s, for: 1.218502s..3.701655s, throttled_disk: { node: any, bytes_per_second: 10000 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

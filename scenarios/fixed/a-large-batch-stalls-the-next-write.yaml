@@ -88,7 +88,6 @@ faults:
   - { when: { message: write_back, from: any, to: any, count: 1 }, from: 556.003ms, crash: { node: all, power: kept, down: 3.515ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

@@ -24,7 +24,6 @@ faults:
   - { at: 1s, drop: { from: [n3], to: [n1, n2], share: 5% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -25,7 +25,6 @@ faults:
   - { at: 1s, drop: { from: [n3], to: [n1, n2], share: 60% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

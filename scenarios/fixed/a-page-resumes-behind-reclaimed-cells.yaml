@@ -60,7 +60,6 @@ faults:
   - { at: 417.04ms, for: 442.848ms, partition_one_way: { from: [n3, n2], to: [n1] } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

@@ -99,7 +99,6 @@ faults:
   - { at: 2.380117s, for: 4.704109s, partition: [[n1, n3], [n2]] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -72,7 +72,6 @@ faults:
   - { at: 805.607ms, for: 575.009ms, delay: { message: write_back, from: [n1], share: 5%, latency: { median: 50ms, p99: 100ms } } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

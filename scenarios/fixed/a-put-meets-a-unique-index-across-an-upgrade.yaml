@@ -80,7 +80,6 @@ faults:
   - { when: { node: any, operation: read, count: 1 }, from: 297.72ms, for: 443.721ms, directory_error: { node: n2, operation: rename, count: 19 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   converged: true
   recovers_within: 4s
 at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }

@@ -69,7 +69,6 @@ faults:
   - { when: { node: n1, operation: sync, file: wal, count: 46 }, from: 3.691343s, crash: { node: n1, power: lost, down: 10ms..500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   converged: true
   recovers_within: 4s
 at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }

@@ -101,7 +101,6 @@ faults:
   - { when: { node: n3, operation: sync, file: wal, count: 98 }, from: 996.224ms, crash: { node: n3, power: lost, down: 10ms..500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

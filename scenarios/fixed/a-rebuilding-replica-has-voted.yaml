@@ -27,7 +27,6 @@ faults:
   - { at: 5.075043s, for: 4.615753s, partition: [[n2, n3], [n1]] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

@@ -97,7 +97,6 @@ faults:
   - { when: { message: replica_reply, from: n3, to: any, count: 1 }, from: 7.268845s, for: 4.916914s..4.994121s, slow_node: { node: n3, by: 10 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

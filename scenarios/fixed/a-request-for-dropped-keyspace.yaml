@@ -58,7 +58,6 @@ faults:
   - { when: { node: any, operation: sync, count: 1 }, from: 229.54ms, crash: { node: any, power: kept, down: 270.703ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

@@ -18,7 +18,6 @@ faults:
   - { every: 500ms..1s, until: 19s, crash: { node: any, power: lost, down: 100ms..700ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 55%"

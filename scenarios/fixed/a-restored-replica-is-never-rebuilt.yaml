@@ -66,7 +66,6 @@ faults:
   - { at: 29.848785s, crash: { node: n2, power: lost, down: 6.151215s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   converged: true

@@ -96,7 +96,6 @@ faults:
   - { at: 774.604ms, for: 31.127ms, short_read: { node: n2, file: table } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

@@ -65,7 +65,6 @@ faults:
   - { at: 468.709ms, for: 310.09ms, short_read: { node: n2, file: table } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   converged: true

@@ -27,7 +27,6 @@ faults:
   - { at: 1s, slow_node: { node: leader, by: 300 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -27,7 +27,6 @@ faults:
   - { when: { probe: "raft: a leader steps down", node: n1, count: 1 }, from: 0s, crash: { node: n1, power: lost, down: 1ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -65,7 +65,6 @@ faults:
   - { every: 1.334321s..3s, from: 0s, until: 10s, for: 100ms..1.234321s, metadata: isolate_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

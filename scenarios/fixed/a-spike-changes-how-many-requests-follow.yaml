@@ -26,7 +26,6 @@ machines: [{ cores: 2, ordered: false, costs: { poll: 100us, message: 300us, kil
 load: { spikes: [{ during: 1s..4s, rate: 300/s }] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

@@ -51,7 +51,6 @@ faults:
   - { at: 3.055414s, for: 627.897ms..3.38337s, corrupt: { from: [n1], to: [n1], share: 20% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

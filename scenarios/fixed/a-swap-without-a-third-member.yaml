@@ -69,7 +69,6 @@ faults:
   - { at: 4.561432s, for: 5.438568s, metadata: rebalance }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   converged: true

@@ -61,7 +61,6 @@ faults:
   - { when: { node: n1, operation: sync, file: wal, count: 1 }, from: 3.326152s, for: 671.671ms..1.281723s, network: { loss: 30% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

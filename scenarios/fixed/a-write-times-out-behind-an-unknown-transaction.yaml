@@ -23,7 +23,6 @@ faults:
   - { at: 1.615664s, for: 232.55ms, stalled_disk: { node: any } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

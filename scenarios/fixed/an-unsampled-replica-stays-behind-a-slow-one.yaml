@@ -24,7 +24,6 @@ faults:
   - { at: 1s, slow_node: { node: any, by: 300 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   converged: true

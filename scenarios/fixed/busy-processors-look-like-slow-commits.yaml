@@ -25,7 +25,6 @@ machines: [{ cores: 1, ordered: true, costs: { poll: 100us, message: 300us, kilo
 load: { spikes: [{ during: 1s..4s, rate: 300/s }] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

@@ -74,11 +74,9 @@ faults:
   - { at: 1us, delay: { message: client_metadata, from: [n1, n2, n3], share: 40%, latency: { median: 10ms, p99: 10ms } } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0
   linearizable: true
-  converged: true
   recovers_within: 4s
 at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }

@@ -65,7 +65,6 @@ faults:
   - { at: 1.960955s, crash: { node: any, power: kept, down: 55.078ms, again: { after: 296.976ms..384.721ms, times: 2 } } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

@@ -61,7 +61,6 @@ faults:
   - { at: 3.061991s, for: 938.009ms, disk_error: { node: any, operation: read, file: table, count: 19 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   converged: true
   recovers_within: 4s

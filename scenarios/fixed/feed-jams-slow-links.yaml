@@ -29,7 +29,6 @@ machines: [{ link: 200000B/s, ordered: true }]
 load: { large_values: { share: 70%, bytes: 80000 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

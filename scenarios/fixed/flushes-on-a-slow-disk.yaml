@@ -22,7 +22,6 @@ workload:
 machines: [{ disk: 120000B/s, iops: 1000, ordered: true }]
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

@@ -29,7 +29,6 @@ faults:
   - { every: 17s..23s, from: 0s, until: 1m, for: 5s, metadata: rebalance }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   linearizable: true

@@ -25,7 +25,6 @@ faults:
   - { at: 1s, for: 2s, isolate: { node: any } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

@@ -31,7 +31,6 @@ faults:
   - { at: 1s, for: 2s, isolate: { node: leader } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

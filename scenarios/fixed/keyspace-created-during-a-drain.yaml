@@ -69,7 +69,6 @@ faults:
   - { at: 1.468395s, for: 1.464147s, metadata: rebalance }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

@@ -25,7 +25,6 @@ machines: [{ disk: 480000B/s, iops: 1000, ordered: true }]
 load: { spikes: [{ during: 1s..4s, rate: 200/s }] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

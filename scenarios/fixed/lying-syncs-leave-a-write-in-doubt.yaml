@@ -1,7 +1,7 @@
 name: "generated from seed 12614063"
 about: >-
   A failed sync after lying ones left acknowledged writes in the page cache alone, where disk images cannot judge them.
-  As with relaxed durability, such a plan expects `lost_writes` but not `ever_lost_writes`.
+  As with relaxed durability, such a plan expects `lost_final_writes` but not `lost_writes`.
 seed: 12614063
 generated: true
 cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms }
@@ -61,7 +61,7 @@ faults:
   - { when: { message: replica_reply, from: any, to: any, count: 1 }, from: 262.745ms, for: 258.65ms, disk_error: { node: any, operation: append } }
   - { at: 497.339ms, crash: { node: n1, power: kept, down: 35.156ms } }
 expect:
-  lost_writes: 0
+  lost_final_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

@@ -58,7 +58,6 @@ faults:
   - { at: 2.29878s, for: 569.153ms, disk_error: { node: n2, operation: append, file: manifest, share: 50% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   converged: true

@@ -25,7 +25,6 @@ faults:
   - { at: 1s, crash: { node: any, power: lost, down: 2s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

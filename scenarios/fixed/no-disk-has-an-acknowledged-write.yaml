@@ -56,7 +56,6 @@ faults:
   - { every: 1.123516s..3s, from: 0s, until: 10s, for: 100ms..1.023516s, metadata: transfer_leader }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

@@ -24,7 +24,6 @@ machines: [{ link: 400000B/s, ordered: false }]
 load: { spikes: [{ during: 1s..4s, rate: 200/s }], retries: 2 }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

@@ -29,7 +29,6 @@ machines: [{ link: 1500000B/s, ordered: true }]
 load: { spikes: [{ during: 1s..7s, rate: 100/s }], retries: 2, large_values: { share: 30%, bytes: 50000 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

@@ -24,7 +24,6 @@ machines: [{ disk: 960000B/s, iops: 2000, ordered: true }]
 load: { spikes: [{ during: 1s..4s, rate: 300/s }] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

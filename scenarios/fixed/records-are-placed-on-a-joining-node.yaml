@@ -95,7 +95,6 @@ faults:
   - { at: 2.988433s, for: 939.07ms, full_disk: { node: n4, room_bytes: 0 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

@@ -67,7 +67,6 @@ faults:
   - { when: { node: n1, operation: sync, file: wal, count: 53 }, from: 7.384321s, crash: { node: n1, power: lost, down: 10ms..500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

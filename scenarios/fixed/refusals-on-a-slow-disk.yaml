@@ -22,7 +22,6 @@ workload:
   coordinators: owners
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

@@ -87,7 +87,6 @@ faults:
   - { when: { node: any, operation: append, count: 1 }, from: 802.678ms, for: 21.398ms, disk_error: { node: n1, operation: append, file: wal, nth: 4 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

@@ -63,7 +63,6 @@ faults:
   - { when: { node: any, operation: rename, count: 1 }, from: 408.083ms, for: 135.744ms, drop: { message: replica_scan } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

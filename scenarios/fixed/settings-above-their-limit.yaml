@@ -70,7 +70,6 @@ faults:
   - { when: { node: n2, operation: sync, file: wal, count: 81 }, from: 6.958289s, crash: { node: n2, power: lost, down: 10ms..500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   converged: true

@@ -100,7 +100,6 @@ faults:
   - { at: 3.564396s, for: 528.7ms, metadata: rebalance }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

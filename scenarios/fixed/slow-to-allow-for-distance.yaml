@@ -25,7 +25,6 @@ faults:
   - { at: 1s, network: { latency: { median: 75ms, p99: 82.5ms } } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

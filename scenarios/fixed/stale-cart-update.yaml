@@ -62,7 +62,6 @@ faults:
   - { at: 2.515383s, for: 204.5ms, partition_one_way: { from: [c1, n1, n2], to: [c2, c0] } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   converged: true
   recovers_within: 4s
 at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }

@@ -26,7 +26,6 @@ faults:
   - { at: 1s, slow_link: { from: [n1, n2, n4], to: [n3], latency: { median: 800ms, p99: 800ms } } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

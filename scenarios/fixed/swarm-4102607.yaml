@@ -66,7 +66,6 @@ faults:
   - { when: { probe: "backup: a hold is released", node: n3, count: 1, delay: 18.485ms }, from: 0s, crash: { node: n3, power: lost, down: 31.256ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

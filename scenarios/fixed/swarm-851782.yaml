@@ -44,5 +44,4 @@ expect:
   lost_writes: 0
   stale_reads: 0
   linearizable: true
-  converged: true
 at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }

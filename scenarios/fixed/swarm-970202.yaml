@@ -41,7 +41,7 @@ faults:
   - { at: 7.407975s, for: 200ms, disk_error: { node: n2, operation: sync, file: wal } }
   - { at: 7.407975s, for: 200ms, disk_error: { node: n3, operation: sync, file: wal } }
 expect:
-  lost_writes: 0
+  lost_final_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

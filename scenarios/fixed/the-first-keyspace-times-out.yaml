@@ -53,7 +53,6 @@ faults:
   - { at: 7.528223s, for: 3.559218s..3.972527s, slow_link: { from: [n2], to: [c2, n5], latency: { median: 100ms, p99: 100ms } } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   converged: true
   recovers_within: 4s
 at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }

@@ -86,7 +86,6 @@ faults:
   - { when: { node: n2, operation: sync, file: wal, count: 94 }, from: 1.620719s, crash: { node: n2, power: lost, down: 10ms..500ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

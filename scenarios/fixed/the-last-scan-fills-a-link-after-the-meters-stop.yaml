@@ -24,7 +24,6 @@ machines: [{ link: 800000B/s, ordered: true }]
 load: { spikes: [{ during: 1s..4s, rate: 300/s }] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

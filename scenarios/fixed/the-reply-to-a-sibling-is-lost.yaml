@@ -25,7 +25,6 @@ faults:
   - { at: 1s, drop: { from: [n3], to: [n1, n2, n4], share: 5% } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   converged: true

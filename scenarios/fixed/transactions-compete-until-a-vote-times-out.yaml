@@ -28,7 +28,6 @@ faults:
   - { at: 10.526657s, crash: { node: n5, power: lost, down: 5.473343s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   monotonic_reads: 0

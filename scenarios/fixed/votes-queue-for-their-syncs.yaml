@@ -23,7 +23,6 @@ faults:
   - { at: 2.287955s, for: 996.085ms..4.216778s, unmount: { node: n3 } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   read_your_writes: 0

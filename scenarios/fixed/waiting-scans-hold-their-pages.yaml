@@ -26,7 +26,6 @@ machines: [{ link: 50000000B/s, memory: 12582912, ordered: true }]
 load: { spikes: [{ during: 1s..1.01s, rate: 40000/s }, { during: 1s..3s, rate: 50/s }] }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   linearizable: true

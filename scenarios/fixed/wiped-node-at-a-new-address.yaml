@@ -97,7 +97,6 @@ faults:
   - { at: 1.669999s, wipe: { node: n2, down: 100ms } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
   converged: true

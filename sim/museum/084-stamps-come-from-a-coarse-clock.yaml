@@ -9,6 +9,6 @@ campaign: storm run over the library
 edits:
   - item: HybridClock::next
     replace: |-
-      let time = Stamp::time_of_wall(wall.micros).max(exceed.saturating_add(1));
+      let least = Stamp::time_of_wall(wall.micros).max(exceed.saturating_add(1));
     with: |-
-      let time = Stamp::time_of_wall(wall.micros / 4_000 * 4_000).max(exceed.saturating_add(1));
+      let least = Stamp::time_of_wall(wall.micros / 4_000 * 4_000).max(exceed.saturating_add(1));

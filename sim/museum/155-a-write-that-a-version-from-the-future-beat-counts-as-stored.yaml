@@ -10,6 +10,6 @@ campaign: storm fuzz scenarios/clock-wrong-first-write.yaml
 edits:
   - item: Coordinator::drive_write
     replace: |-
-      let answer = if write.merges { answer } else { self.judge_lost(answer, clocks_differ) };
+      let answer = if write.is_ordered_by_clock { self.judge_lost(answer, clocks_differ) } else { answer };
     with: |-
       let _ = clocks_differ;

@@ -23,6 +23,6 @@ edits:
       }
   - item: Coordinator::scan_in_epoch
     replace: |-
-      let at = value.as_ref().and_then(|(value, _)| listing.place(key, &value.value));
+      let at = value.as_ref().and_then(|newest| listing.place(key, &newest.value.value));
     with: |-
-      let at = value.as_ref().and_then(|(value, _)| listing.place(key, &value.value)).filter(|at| *at == first_at[key]);
+      let at = value.as_ref().and_then(|newest| listing.place(key, &newest.value.value)).filter(|at| *at == first_at[key]);

@@ -12,10 +12,10 @@ blind: true
 edits:
   - item: Backfill::reshape_page
     replace: |-
-      for (key, (document, _)) in rows
+      for (key, Versioned { value: document, .. }) in rows
     with: |-
       let mut scanned = BTreeMap::new();
-      for (key, (document, _)) in rows
+      for (key, Versioned { value: document, .. }) in rows
   - item: Backfill::reshape_page
     replace: |-
       Ok(_) => old.push(key),

@@ -10,6 +10,6 @@ blind: true
 edits:
   - item: Coordinator::begin_write
     replace: |-
-      let floor = known.max(token);
+      let floor = known.max(*token);
     with: |-
-      let floor = known.or(token);
+      let floor = known.or(*token);

@@ -17,16 +17,10 @@ edits:
       let stamped = match &mut self.stamped
   - item: TimestampedWrite::attempt
     replace: |-
-      std::mem::take(key)
-    with: |-
-      key.clone()
+      self.write.value = None;
+    with: ""
   - item: TimestampedWrite::attempt
     replace: |-
-      value.take()
+      return (*tried, None)
     with: |-
-      value.clone()
-  - item: TimestampedWrite::attempt
-    replace: |-
-      Tried::refused(failure)
-    with: |-
-      Tried::refused(failure).unknown_if(may_be_stored)
+      return (tried.unknown_if(may_be_stored), None)

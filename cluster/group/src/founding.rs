@@ -19,7 +19,7 @@ pub(super) fn begin(
     })?;
     let disk = founding.members.get(&node).map_or(0, |member| member.disk);
     assert!(disk != 0, "{node} must be a member of the cluster that it bootstraps");
-    let membership: Membership = voters::founders(&founding.members);
+    let membership: Membership = voters::founders(&metadata.members());
     // Entry 1 represents the bootstrap state, so members that join later must receive it as a snapshot.
     let snapshot = Snapshot { index: 1, term: 1, membership, data: metadata.encode() };
     let stored = Stored { hard_state: HardState { term: 1, vote: None }, snapshot, entries: Vec::new() };

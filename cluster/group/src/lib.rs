@@ -7,6 +7,8 @@
 //!   voters        the choice of voters and learners        comparison  how two logs relate
 //!   acknowledged  what each disk has acknowledged          listened    the addresses that this node has had
 //!   founding      the first state of a new cluster
+//!   swim          which members are down                   witness     whose disk was rolled back
+//!   transfer      what a new replica must stream
 //!   compat        the released handle                      sampling    how often a costly invariant is checked
 //! ```
 
@@ -22,7 +24,13 @@ mod move_pacing;
 pub mod sampling;
 mod steps;
 mod store;
+#[doc(hidden)]
+pub mod swim;
+#[doc(hidden)]
+pub mod transfer;
 mod voters;
+#[doc(hidden)]
+pub mod witness;
 
 pub use group::{Group, View};
 pub use listened::is_wildcard;

@@ -32,6 +32,7 @@ mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -141,6 +142,8 @@ pub(super) struct Participant {
     pub(super) move_pacing: Arc<MovePacing>,
     addresses: Addresses,
     clearance: Clearance,
+    /// Whether the data directory is a copy of the member's files, and too few witnesses have answered to rule out that it is old.
+    pub(super) is_file_copy: Arc<AtomicBool>,
     affiliation: Affiliation,
     bootstrap: Bootstrap,
     survivors: Survivors,
@@ -166,7 +169,7 @@ impl Participant {
             settings.piece_bytes = 512;
         }
         let contacts = Contacts::new(world.clock().now());
-        let restored = found.restored.map(|disk| Restored::new(node, disk, &found.metadata, found.applied));
+        let restored = found.restored.map(|mark| Restored::new(node, mark, &found.metadata, found.applied));
         let local = Local {
             world,
             node,
@@ -192,6 +195,7 @@ impl Participant {
             move_pacing: Arc::default(),
             addresses: Addresses::new(found.listened),
             clearance: Clearance::default(),
+            is_file_copy: Arc::default(),
             affiliation: Affiliation::new(local.now()),
             bootstrap: Bootstrap::default(),
             survivors: Survivors::default(),
@@ -220,12 +224,15 @@ impl Participant {
 
     /// Whether this process may be a copy of the member, and so takes no part in Raft.
     pub(super) fn is_held_back(&self) -> bool {
-        matches!(self.clearance, Clearance::Pending | Clearance::Withdrawn)
+        let has_moved = || {
+            matches!(self.clearance, Clearance::Pending | Clearance::Withdrawn)
+                && self.addresses.moved(&self.local).is_some()
+                // After a restore, no other member can answer before this one has led.
+                && self.local.metadata.has_started(self.local.node)
+        };
+        (self.is_file_copy.load(Ordering::Acquire) || has_moved())
             && self.restored.is_none()
             && self.local.metadata.supports(Feature::Witnesses)
-            && self.addresses.moved(&self.local).is_some()
-            // After a restore, no other member can answer before this one has led.
-            && self.local.metadata.has_started(self.local.node)
             // A new disk that is still replaying the log sees the records of its predecessor, and must go on.
             && self.local.members.get(&self.local.node).is_some_and(|own| own.disk == self.local.identity.disk)
     }
@@ -388,10 +395,12 @@ impl Participant {
             Request::Change(command) if self.move_pacing.defers(&command, epoch, local.now()) => {
                 caller.respond(Response::not_started(ErrorCode::Overloaded, "the move waits for an overload to end"));
             }
-            Request::Change(command) => match preconditions::check(&command, local, &self.contacts, &self.addresses) {
-                Ok(()) => self.requests.queue(local, command, caller),
-                Err(error) => caller.respond(Response::NotStarted(error)),
-            },
+            Request::Change(command) => {
+                match preconditions::check(&command, local, &self.contacts, &self.addresses, &self.affiliation) {
+                    Ok(()) => self.requests.queue(local, command, caller),
+                    Err(error) => caller.respond(Response::NotStarted(error)),
+                }
+            }
         }
     }
 
@@ -465,6 +474,10 @@ impl Participant {
         let node = self.local.node;
         match (self.clearance, self.moved()) {
             _ if self.survivors.is_removed => Some("the node was removed from the cluster; stop it".to_string()),
+            _ if self.is_file_copy.load(Ordering::Acquire) && self.is_held_back() => Some(format!(
+                "the data directory is a copy of files, and may lack writes that {node} has acknowledged; start the other \
+                 voters, which can tell. If they are lost, run `stormglass cluster recover`"
+            )),
             (Clearance::Pending, Some(_)) if self.is_held_back() => Some(format!(
                 "{node} has a new address, and waits for another member to confirm that it is not a copy; if all are lost, run \
                  `stormglass cluster recover`"

@@ -4,7 +4,7 @@
 //! ```text
 //!   identity        cluster, disk              log/ 00000000 00000029     an entry, in wire format
 //!   starts          incarnation number
-//!   restored        the backed-up disk's id; deleted with the next snapshot
+//!   restored        the backed-up disk's id, that of its cluster backup, and its time; deleted with the next snapshot
 //!   listened        the last listen address    announced                  later ones, a line each; from cluster version 4
 //!   acknowledged    an index per disk, in wire format; from cluster version 3
 //!   vote            term, vote                 state/ member/n1           a metadata document
@@ -71,8 +71,8 @@ pub(super) struct Found {
     /// The incarnation number, counting this start.
     pub(super) starts: u64,
     pub(super) listened: Listened,
-    /// The backed-up disk's id, if this is a restored backup that has not rejoined a cluster.
-    pub(super) restored: Option<u64>,
+    /// Set if this is a restored backup that has not rejoined a cluster.
+    pub(super) restored: Option<RestoreMark>,
     pub(super) acknowledged: Acknowledgements,
     pub(super) history: StoredHashes,
     pub(super) stored: Stored,
@@ -82,6 +82,17 @@ pub(super) struct Found {
     pieces: (u64, u64),
     /// The pieces found, with their keys.
     found_pieces: Vec<(Vec<u8>, Bytes)>,
+}
+
+/// What a store was restored from.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct RestoreMark {
+    /// The id of the disk that was backed up.
+    pub(super) disk: u64,
+    /// The id in the manifest of the cluster backup; 0 without one.
+    pub(super) backup: u64,
+    /// When the backup was made, in microseconds since 1970; 0 if that is unknown.
+    pub(super) taken_micros: u64,
 }
 
 /// Changed documents by name; `None` marks a deletion.
@@ -112,23 +123,33 @@ fn options() -> Options {
 }
 
 /// Marks a store as restored from a backup. It gets a new disk id, and its log and vote no longer count.
+/// `backup` is the id in the manifest of the cluster backup, or 0.
 #[doc(hidden)]
-pub async fn mark_restored(world: AnyWorld, folder: &Path) -> Result<(), engine::Error> {
+pub async fn mark_restored(
+    world: AnyWorld,
+    folder: &Path,
+    backup: u64,
+    taken_micros: u64,
+) -> Result<(), engine::Error> {
     let disk = world.rng("disk").next_u64().max(1);
     let (db, _) = Db::open(world, folder, Options { create_if_missing: false, ..options() }).await?;
-    let marked = mark(&db, disk).await;
+    let marked = mark(&db, disk, backup, taken_micros).await;
     db.close().await?;
     marked
 }
 
-async fn mark(db: &Db<AnyWorld>, disk: u64) -> Result<(), engine::Error> {
+async fn mark(db: &Db<AnyWorld>, disk: u64, backup: u64, taken_micros: u64) -> Result<(), engine::Error> {
     let (cluster, before) =
         db.get(b"identity").await?.and_then(|identity| two_numbers(&identity.value)).unwrap_or((0, 0));
     let batch = Batch::new()
         .put("identity", [cluster.to_be_bytes(), disk.to_be_bytes()].concat())
         .put("starts", 0_u64.to_be_bytes());
     // A node that had no cluster has none to rejoin.
-    let batch = if cluster == 0 { batch } else { batch.put("restored", before.to_be_bytes()) };
+    let batch = if cluster == 0 {
+        batch
+    } else {
+        batch.put("restored", [before, backup, taken_micros].map(u64::to_be_bytes).concat())
+    };
     db.write(batch).await.map(drop)
 }
 
@@ -353,7 +374,11 @@ impl Found {
             }
             b"starts" => self.starts = u64::from_be_bytes(value.as_ref().try_into().map_err(|_| broken())?),
             b"restored" => {
-                self.restored = Some(u64::from_be_bytes(value.as_ref().try_into().map_err(|_| broken())?));
+                // Up to 0.1.5, a restore stored only the disk id.
+                let (numbers, []) = value.as_chunks() else { return Err(broken()) };
+                let number = |place| numbers.get(place).copied().map(u64::from_be_bytes);
+                let [backup, taken_micros] = [1, 2].map(|place| number(place).unwrap_or(0));
+                self.restored = Some(RestoreMark { disk: number(0).ok_or_else(broken)?, backup, taken_micros });
             }
             b"listened" => self.listened.settled = String::from_utf8_lossy(&value).into_owned(),
             b"announced" => self.listened.announced = String::from_utf8_lossy(&value).lines().map(Into::into).collect(),

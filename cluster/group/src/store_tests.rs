@@ -11,7 +11,9 @@ use super::*;
 fn metadata(settings: u64) -> Metadata {
     let member = Member { address: "h:1".to_string(), disk: 7, speaks: 1, ..Member::default() };
     let members = [(NodeId(1), member)].into();
-    let mut metadata = Metadata::found(&Founding { cluster: 7, members, replication: 1, partitions: 1 }).unwrap();
+    let mut metadata =
+        Metadata::found(&Founding { cluster: 7, members, replication: 1, partitions: 1, follows_nodes: false })
+            .unwrap();
     for index in 0..settings {
         let name = format!("s{index}");
         let value = Some("v".repeat(60_000));

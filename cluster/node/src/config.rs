@@ -10,7 +10,7 @@
 //!   n1: 127.0.0.1:7101
 //!   n2: 127.0.0.1:7102
 //!   n3: 127.0.0.1:7103
-//! replication: 3                # N: replicas of each key, on distinct nodes        (default 3, or all when fewer)
+//! replication: 3                # N: replicas of each key, on distinct nodes        (default: the nodes, up to 3)
 //! partitions: 64                # equal ring ranges, a power of two; immutable      (default 64)
 //!
 //! # in both:
@@ -73,6 +73,8 @@ pub struct NodeConfig {
     pub nodes: BTreeMap<NodeId, String>,
     /// The replication factor, N.
     pub replication: usize,
+    /// Whether `replication` is not set, so that it follows the nodes of a new cluster up to three.
+    pub follows_nodes: bool,
     /// The number of ring partitions, a power of two.
     pub partitions: u32,
     /// When a write is acknowledged.
@@ -133,6 +135,8 @@ pub struct ServeConfig {
     pub json: bool,
     /// The least severe level that is logged.
     pub log_level: Option<String>,
+    /// Whether ports without TLS and access control may listen beyond loopback.
+    pub insecure: bool,
     /// TLS and access control.
     pub security: Option<SecurityConfig>,
 }
@@ -271,6 +275,7 @@ impl ServeConfig {
             data: folder.join(data),
             is_in_group,
             replication: raw.replication.map_or(nodes.len().min(3), Size::in_memory),
+            follows_nodes: raw.replication.is_none(),
             nodes,
             partitions: raw.partitions.map_or(64, |partitions| u32::try_from(partitions.0).unwrap_or(u32::MAX)),
             durability,
@@ -316,6 +321,7 @@ impl ServeConfig {
             end_with_input: raw.end_with_input.unwrap_or(false),
             json: raw.json.unwrap_or(false),
             log_level: raw.log_level,
+            insecure: raw.insecure.unwrap_or(false),
             security: security.transpose().map_err(|(name, reason)| field(name, reason))?,
         })
     }

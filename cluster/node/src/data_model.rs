@@ -10,11 +10,13 @@ use bytes::Bytes;
 
 pub(crate) use crate::api::Stated;
 use crate::documents::{DocumentError, IndexDefinition, Modification, Query, ValueFormat, check};
+use crate::message::ReplicaRequest;
 use crate::metadata::{Keyspaces, Tracking};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
+use crate::ring::Placement;
 use crate::versioning::Tagged;
-use crate::wire::IndexQuery;
+use crate::wire::{IndexQuery, ReplicaGet};
 
 /// A keyspace's entry in the catalog, which has the settings that can change at run time.
 #[derive(Clone, Copy)]
@@ -125,6 +127,11 @@ pub(crate) trait DataModel: Any + Send + Sync {
     /// The keys of the tombstones that would delete `key`. They sort before it, in the same partition.
     fn covering_tombstones(&self, _key: &Bytes) -> Vec<Bytes> {
         Vec::new()
+    }
+
+    /// The read that returns every row which a write of `key` must supersede. `from` is the key, or where the last page has ended.
+    fn stamps_request(&self, key: &Bytes, _from: Bytes, _placement: &Placement) -> ReplicaRequest {
+        ReplicaRequest::Get(ReplicaGet { key: key.clone() })
     }
 
     /// The key under which a request counts in the hot key statistics. It is in the same partition.

@@ -71,6 +71,7 @@ workers! {
     SelfHealing: "healing",
     SlowNodeDetector: "slow nodes",
     SpaceReclaimer: "reclaiming space",
+    StampBoundScan: "stamp bound",
     Streaming: "streaming",
     TimeWriter: "time record",
 }

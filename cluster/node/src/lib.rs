@@ -11,7 +11,7 @@
 //!   features       backup, feed, healing, hints, repair: each with its rules, and its worker or handler
 //!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
 //!                  coordinator (quorums), replica (local rows), data_model and worker (the traits of kinds and jobs)
-//!   algorithms     transfer (streaming plans), swim, witness (rollback detection), flow (overload)
+//!   algorithms     flow (overload); streaming plans, SWIM and rollback detection are in `stormglass-group`
 //!   foundations    telemetry, config, documents (schemas), key_locks
 //! ```
 //!
@@ -51,17 +51,16 @@ mod replication;
 pub mod restore;
 mod service;
 mod startup;
-mod swim;
 mod telemetry;
 pub use stormglass_text as text;
-pub mod transfer;
-mod witness;
 mod worker;
 mod workers;
 pub mod world;
 
 use stormglass_api as api;
 pub use stormglass_api::maintenance;
+pub use stormglass_group::transfer;
+use stormglass_group::{swim, witness};
 pub use stormglass_model::{cells, limits, tables, versioning};
 use stormglass_model::{internal_keys, order};
 pub use stormglass_protocol::{Feature, access, outcome, replica_set, ring, wire};

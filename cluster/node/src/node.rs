@@ -66,6 +66,8 @@ struct Parts {
     /// The number of in-process clients created so far.
     clients: AtomicU64,
     recovery: Recovery,
+    /// Whether the node has started on a copy of its files.
+    is_file_copy: bool,
 }
 
 impl Parts {

@@ -154,6 +154,18 @@ features! {
     SkippedTombstones = 5, "skipping tombstones by their digest";
     /// A replica can return cells without their values.
     CellKeys = 5, "reading cells without their values";
+    /// A replica reports a bound of all its stamps, so that concurrent writes share one question.
+    StampBounds = 6, "asking for a bound of all timestamps";
+    /// A keyspace can order its writes by the coordinators' clocks at every level.
+    WriteOrders = 6, "ordering writes by clocks";
+    /// A replication factor that was never set rises with the nodes.
+    FollowingFactors = 6, "a replication factor that follows the nodes";
+    /// Nodes without a zone that have one host share a zone.
+    HostZones = 6, "zones by host";
+    /// The state machine refuses to erase a protected table. Below this version only the leader does.
+    DeletionProtection = 6, "enforcing deletion protection";
+    /// The certificates of removed nodes and dropped principals stay revoked.
+    Revocations = 6, "revoking certificates";
 }
 
 impl Feature {

@@ -264,6 +264,7 @@ pub fn row_json(row: &Row, as_document: bool) -> String {
 fn row_fields(row: &Row) -> Map<String, Value> {
     let mut fields = with_expiry(object_of_key(&row.key), row.expires);
     fields.extend(row.version.map(|version| ("version".to_string(), version.to_string().into())));
+    fields.extend((row.other_siblings > 0).then(|| ("other_siblings".to_string(), row.other_siblings.into())));
     fields
 }
 

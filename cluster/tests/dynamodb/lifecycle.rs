@@ -140,3 +140,23 @@ fn a_backup_restores_a_table_with_its_index_into_another_cluster() {
         |node: &Endpoint, name| node.all("Query", with(query(name, "g", "all"), json!({ "IndexName": "by-g" })));
     assert_eq!((by_index(&target, "copy"), 20), (by_index(&node, "things"), by_index(&target, "copy").len()));
 }
+
+#[test]
+fn deletion_protection_stops_every_command_that_erases_a_table() {
+    let (node, _folder) = single();
+    let protect =
+        |is_on: bool| node.must("UpdateTable", json!({ "TableName": "things", "DeletionProtectionEnabled": is_on }));
+    let run = |words: &str| {
+        crate::support::stormglass(&Vec::from_iter(["keyspace"].into_iter().chain(words.split(' ')).chain([
+            "things",
+            "--node",
+            &node.address,
+        ])))
+    };
+    protect(true);
+    for refused in ["drop", "truncate", "drop --dry-run"].map(run) {
+        assert!(refused.code == 2 && refused.err.contains("protection"), "{refused:?}");
+    }
+    protect(false);
+    assert_eq!(run("drop").code, 0);
+}

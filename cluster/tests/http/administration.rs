@@ -44,6 +44,7 @@ fn a_keyspace_is_created_altered_truncated_and_dropped(served: &Served) {
     served.expect(200, "PATCH /v1/keyspaces/w%20x", r#"{"replication": 1}"#);
     let wanted = json!({
         "name": "w x", "kind": "wide", "conflict": "lww", "replication": 1, "read": "all", "write": "quorum",
+        "order": "quorum",
         "families": [{ "name": "f", "versions": null, "age": "7days" }, { "name": "g", "versions": 2, "age": null }],
         "splits": ["g", "m"],
     });

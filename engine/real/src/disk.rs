@@ -19,7 +19,7 @@
 
 use std::fs;
 use std::io;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt as _};
 use std::path::Path;
 
 use rustix::fs::{FlockOperation, OFlags};
@@ -28,7 +28,9 @@ use tokio::runtime::Handle;
 
 use super::file::RealFile;
 use super::io_thread::on_io_thread;
-use stormglass_world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, Space};
+use stormglass_world::{
+    Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, FileBirth, Space,
+};
 
 /// How much of a file is overwritten at a time.
 const OVERWRITE_BYTES: usize = 1 << 20;
@@ -169,6 +171,23 @@ impl Disk for RealDisk {
         };
         let held = self.call("lock", path, lock).await?;
         held.ok_or_else(|| DiskError::new(DiskErrorKind::Locked, "lock", path))
+    }
+
+    /// A copy may get the inode number of a removed original, and some file systems renumber at each mount. So the number serves only
+    /// where there is no time of creation.
+    async fn birth(&self, path: &Path) -> Result<Option<FileBirth>, DiskError> {
+        let birth = |path: &Path| {
+            let found = fs::metadata(path)?;
+            let Ok(created) = found.created() else {
+                return Ok(FileBirth { id: found.ino(), is_backdated: false });
+            };
+            let id = created.duration_since(std::time::UNIX_EPOCH).map_or(0, |since| since.as_nanos() as u64);
+            // After the clock has stepped back, the time of the last change is before the creation too.
+            let is_changed_since =
+                i128::from(found.ctime()) * 1_000_000_000 + i128::from(found.ctime_nsec()) >= id.into();
+            Ok(FileBirth { id, is_backdated: found.modified()? < created && is_changed_since })
+        };
+        self.call("inspect", path, birth).await.map(Some)
     }
 
     /// A quarter of the process's descriptor limit; the rest is for sockets, logs and other engines.

@@ -141,6 +141,15 @@ pub struct Space {
     pub available_bytes: u64,
 }
 
+/// What tells a file from a copy of it. A snapshot of the whole device keeps it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FileBirth {
+    /// Stays the same across renames and restarts. A copy has another.
+    pub id: u64,
+    /// Whether the file was last modified before it was created, as is a copy that keeps the time of its original.
+    pub is_backdated: bool,
+}
+
 /// The file system operations that a storage engine needs.
 ///
 /// Guaranteed:
@@ -188,6 +197,10 @@ pub trait Disk: Clone + Send + Sync + 'static {
     /// Takes an exclusive lock on `path` without waiting, creating the file if needed. Fails with `Locked` if this or another
     /// process holds it.
     fn lock(&self, path: &Path) -> impl Future<Output = Result<Self::Lock, DiskError>> + Send;
+    /// How a file came to be; `None` if this disk cannot tell.
+    fn birth(&self, _path: &Path) -> impl Future<Output = Result<Option<FileBirth>, DiskError>> + Send {
+        std::future::ready(Ok(None))
+    }
     /// The number of files that one engine should keep open at most; `None` if there is no known limit.
     fn open_files_most(&self) -> Option<usize> {
         None

@@ -36,7 +36,7 @@ pub mod transient;
 pub use any::{AnyClusterWorld, AnyWorld};
 pub use buggify::{Buggify, linger};
 pub use clock::{Clock, Instant, WallTime};
-pub use disk::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Space};
+pub use disk::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, FileBirth, Space};
 pub use network::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
 #[doc(hidden)]
 pub use network::{Delivery, Lane};

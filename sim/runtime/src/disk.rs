@@ -35,7 +35,7 @@ use std::future::Future;
 use std::path::Path;
 use std::sync::Arc;
 
-use stormglass_world::{Access, Directory, Disk, DiskError, DiskErrorKind, Space};
+use stormglass_world::{Access, Directory, Disk, DiskError, DiskErrorKind, FileBirth, Space};
 
 pub use self::backup::DiskCopy;
 pub use self::blocking::BlockingFile;
@@ -130,6 +130,13 @@ impl Disk for SimulatedDisk {
         self.metadata("space", path, None, |files| {
             files.find(path)?;
             Ok(Space { total_bytes: files.settings.quota_bytes, available_bytes: files.available_bytes() })
+        })
+    }
+
+    fn birth(&self, path: &Path) -> impl Future<Output = Result<Option<FileBirth>, DiskError>> + Send {
+        self.metadata("inspect", path, None, |files| {
+            let Inode(inode) = files.find(path)?;
+            Ok(Some(FileBirth { id: files.times_copied << 48 | inode, is_backdated: false }))
         })
     }
 

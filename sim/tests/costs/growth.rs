@@ -113,10 +113,7 @@ fn larger_values_cost_only_their_bytes() {
         fill(&cluster, "orders", REQUESTS, 100).await;
         cluster.measure(REQUESTS, fill(&cluster, "orders", REQUESTS, 1_000 * scale as usize)).await.0
     }
-    assert_level(
-        cost,
-        &[(&["sent", "written"], "each replica needs the value"), (&["messages"], "a large value has its own frame")],
-    );
+    assert_level(cost, &[(&["sent", "written"], "each replica needs the value")]);
 }
 
 #[test]

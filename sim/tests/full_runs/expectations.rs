@@ -21,6 +21,7 @@ faults: [{ at: 1s, wipe: { node: n1, down: 10ms } }]";
 
 /// The settings of a link are no fault, so this one never heals.
 const DEAD_LINK: &str = "
+cluster: { metadata: false }
 network: { links: [{ from: [n1, n2], to: [n3], loss: 100% }] }
 workload: { duration: 5s, keys: { count: 2 } }";
 
@@ -44,9 +45,10 @@ disk: { survival: nothing }
 workload: { duration: 2s, operations: [{ at: 1s, client: c0, kind: write, key: k0 }] }
 faults: [{ at: 1100ms, crash: { node: n1, down: 10ms } }]";
 
-const VIOLATIONS: [(&str, &str, &str); 17] = [
-    ("lost_writes", "0", LATE_WIPE),
+const VIOLATIONS: [(&str, &str, &str); 18] = [
+    ("lost_writes", "0", ROLLBACK),
     ("ever_lost_writes", "0", ROLLBACK),
+    ("lost_final_writes", "0", LATE_WIPE),
     ("stale_reads", "0", ROLLBACK),
     ("resurrections", "0", ROLLBACK),
     ("monotonic_reads", "0", ROLLBACK),
@@ -87,17 +89,27 @@ fn each_expectation_fails_a_run_that_violates_it_and_no_healthy_run() {
 }
 
 #[test]
-fn latency_warns_of_the_timeouts_that_it_leaves_out_and_can_include_them() {
+fn latency_counts_timeouts_unless_it_is_told_not_to() {
     let run = |more: &str| {
         let selector = "kind: write, during: 0s..2s, percentile: p99, is: '<= 100ms'";
         scenario(&format!("{ISOLATION}\nexpect: {{ latency: {{ {selector}{more} }} }}"))
     };
-    let facts = run("").run(1).facts;
-    assert_eq!(facts.verdict, Verdict::Holds);
-    assert!(row(&facts, "latency").note.contains("include_failed"), "{:?}", facts.expectations);
-    let strict = run(", include_failed: true");
-    assert_eq!(row(&strict.run(1).facts, "latency").held, Held::No);
-    assert_eq!(sim::scenario::Scenario::from(&strict.to_plan()), strict);
+    assert_eq!(row(&run("").run(1).facts, "latency").held, Held::No);
+    let lenient = run(", include_failed: false");
+    assert_eq!(lenient.run(1).facts.verdict, Verdict::Holds);
+    assert_eq!(sim::scenario::Scenario::from(&lenient.to_plan()), lenient);
+}
+
+#[test]
+fn a_replica_that_never_starts_has_not_converged() {
+    let lines = "workload: { duration: 4s, rate: 200/s, keys: { count: 200 } }
+faults:
+  - { at: 2500ms, bit_rot: { node: n3, file: manifest, bytes: 20 } }
+  - { at: 3s, crash: { node: n3, power: kept, down: 500ms } }
+expect: { converged: true }";
+    let facts = scenario(lines).run(1).facts;
+    assert!(row(&facts, "converged").note.contains("n3 does not start"), "{:?}", facts.expectations);
+    assert_eq!([row(&facts, "converged").held, row(&facts, "comes to rest").held], [Held::No, Held::Yes]);
 }
 
 #[test]

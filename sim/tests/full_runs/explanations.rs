@@ -31,9 +31,10 @@ const SHORT: &str = "workload: { duration: 2s }";
 #[test]
 fn a_stale_read_is_traced_to_a_skewed_clock_and_shows_both_writes() {
     let settings = "
-cluster: { nodes: 4, replication: 1 }
+cluster: { nodes: 4, replication: 1, order: clock }
 clocks: [{ node: n2, skew: -200ms }, { node: n3, skew: 1ms }]
 workload:
+  target: keyspace
   duration: 143ms
   operations:
     - { at: 0s, client: c3, kind: write, key: k0 }
@@ -43,7 +44,7 @@ workload:
         settings,
         &[],
         "stale_reads: 0",
-        &["nodes: 4", "replication: 1", "clocks: { node: n2, skew: -200ms"],
+        &["nodes: 4", "replication: 1", "order: clock", "clocks: { node: n2, skew: -200ms"],
     );
     for expected in ["* write v2: ok, timestamp -0.1", "write v1 of k0", "write v2 of k0", "read ends: v1"] {
         assert!(text.contains(expected), "{expected}\n{text}");

@@ -1,12 +1,12 @@
-//! `ever_lost_writes` counts exactly the writes that were lost, although their keys are written again and never read in between.
+//! `lost_writes` counts exactly the writes that were lost, although their keys are written again and never read in between.
 //!
-//! `lost_writes` sees none of them, and warns.
+//! `lost_final_writes` sees none of them.
 
 use reports::facts::Held;
 
 use super::{row, scenario};
 
-const EXPECT: &str = "expect: { lost_writes: 0, ever_lost_writes: 0 }";
+const EXPECT: &str = "expect: { lost_final_writes: 0, lost_writes: 0 }";
 
 /// A write at 1 s, and one that replaces it at 5 s.
 const OVERWRITTEN: &[(u32, &str, &str)] = &[(1_000, "c0", "write"), (5_000, "c0", "write")];
@@ -17,17 +17,19 @@ fn ever_lost(lines: &str, operations: &[(u32, &str, &str)]) -> u32 {
         .iter()
         .map(|(at, client, kind)| format!("{{ at: {at}ms, client: {client}, kind: {kind}, key: k0 }}"));
     let listed = listed.collect::<Vec<_>>().join(", ");
-    let workload = format!("workload: {{ duration: 6s, consistency: {{ write: one }}, operations: [{listed}] }}");
+    let target = if lines.contains("order: clock") { "keyspace" } else { "rows" };
+    let workload = format!(
+        "workload: {{ target: {target}, duration: 6s, consistency: {{ write: one }}, operations: [{listed}] }}"
+    );
     let facts = scenario(&format!(
         "{lines}\n{workload}\noperator: {{ backups: false }}\ndisk: {{ survival: nothing }}\n{EXPECT}"
     ))
     .run(1)
     .facts;
-    let ever = row(&facts, "ever_lost_writes");
-    let at_the_end = row(&facts, "lost_writes");
+    let ever = row(&facts, "lost_writes");
+    let at_the_end = row(&facts, "lost_final_writes");
     assert_eq!(ever.examined, operations.len() as u64, "{lines}");
     assert_eq!(at_the_end.held, Held::Yes, "{lines}");
-    assert_eq!(at_the_end.note.starts_with("warning"), ever.held == Held::No, "{lines}");
     ever.observed.parse().expect("a count")
 }
 
@@ -85,7 +87,7 @@ fn a_write_that_is_still_in_a_message_is_not_lost() {
 
 #[test]
 fn a_write_is_lost_when_an_earlier_one_has_a_higher_timestamp() {
-    let lines = "cluster: { nodes: 4, replication: 1 }\nclocks: [{ node: n2, skew: -200ms }]";
+    let lines = "cluster: { nodes: 4, replication: 1, order: clock }\nclocks: [{ node: n2, skew: -200ms }]";
     for (first, second, at, expected) in [
         ("write", "write", 1_070, 1),
         ("write", "delete", 1_070, 1),
@@ -108,7 +110,7 @@ fn a_lost_disk_loses_writes_of_every_kind_of_keyspace_unless_they_are_replicated
                  workload: {{ target: {target}, duration: 6s }}\n\
                  faults: [{{ at: 1s, wipe: {{ node: n2, down: 100ms }} }}]\n{EXPECT}"
             );
-            assert_eq!(row(&scenario(&lines).run(1).facts, "ever_lost_writes").held, expected, "{lines}");
+            assert_eq!(row(&scenario(&lines).run(1).facts, "lost_writes").held, expected, "{lines}");
         }
     }
 }
@@ -122,14 +124,13 @@ fn an_undone_delete_of_a_set_is_lost_even_if_it_is_repeated() {
              {{ at: 0s, client: c0, kind: write, key: k0 }}, {{ at: 400ms, client: c0, kind: delete, key: k0 }}, {later}] }}\n\
              faults: [{{ at: 500ms, restore_backup: {{ node: n1, taken: 300ms, down: 10ms }} }}]\n{EXPECT}"
         );
-        assert_eq!(row(&scenario(&lines).run(1).facts, "ever_lost_writes").observed, "1", "{lines}");
+        assert_eq!(row(&scenario(&lines).run(1).facts, "lost_writes").observed, "1", "{lines}");
     }
 }
 
 #[test]
 fn a_write_that_a_node_with_a_corrupt_disk_may_still_serve_is_in_doubt() {
-    let lines =
-        "cluster: { nodes: 1 }\nworkload: { duration: 2s }\nfaults: [{ at: 1s, bit_rot: { node: n1, file: current } }]";
+    let lines = "cluster: { nodes: 1, metadata: false }\nworkload: { duration: 2s }\nfaults: [{ at: 1s, bit_rot: { node: n1, file: current } }]";
     let facts = scenario(&format!("{lines}\n{EXPECT}")).run(1).facts;
-    assert_eq!(row(&facts, "ever_lost_writes").held, Held::Undecided);
+    assert_eq!(row(&facts, "lost_writes").held, Held::Undecided);
 }

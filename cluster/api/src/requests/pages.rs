@@ -58,6 +58,9 @@ pub struct PageRow {
     pub expires_micros: u64,
     #[prost(message, optional, tag = "4")]
     pub version: Option<Version>,
+    /// How many concurrent values the key has beside this one.
+    #[prost(uint32, tag = "5")]
+    pub other_siblings: u32,
 }
 
 impl ReadPage {
@@ -97,6 +100,7 @@ impl From<ScanReply> for Page {
             value,
             expires_micros: expires.map_or(0, NonZeroU64::get),
             version: None,
+            other_siblings: 0,
         };
         Self { rows: rows.into_iter().map(row).collect(), next, cost }
     }

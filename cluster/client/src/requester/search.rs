@@ -81,6 +81,8 @@ pub struct Row {
     pub version: Option<Stamp>,
     /// When the value expires; `None` if it does not.
     pub expires: Option<WallTime>,
+    /// How many concurrent values the key has beside this one. A `get` returns them all.
+    pub other_siblings: usize,
 }
 
 /// A page of a scan or a query. It may be empty although more follow.
@@ -99,11 +101,12 @@ pub struct Rows {
 
 impl Rows {
     fn of(Page { rows, next, cost }: Page) -> Self {
-        let row = |PageRow { key, value, expires_micros, version }| Row {
+        let row = |PageRow { key, value, expires_micros, version, other_siblings }| Row {
             key,
             value,
             version: version.and_then(|version| version.try_into().ok()),
             expires: wall_time(NonZeroU64::new(expires_micros)),
+            other_siblings: other_siblings as usize,
         };
         Self { examined: rows.len(), rows: rows.into_iter().map(row).collect(), next, cost }
     }

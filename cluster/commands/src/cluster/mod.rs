@@ -166,6 +166,7 @@ pub async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
     let founding = Founding {
         cluster: RealWorld::new().rng("cluster").next_u64().max(1),
         replication: init.replication.unwrap_or(members.len().min(3)),
+        follows_nodes: init.replication.is_none(),
         partitions: init.partitions,
         members,
     };

@@ -85,6 +85,8 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
         // The new node joins the old node's zone.
         let add = match before[old].address == *listens {
             true => command::Command::AddReplacement { node: *new, of: *old },
+            // The zone of a host is not the new node's, which gets that of its own.
+            false if !stormglass_node::ring::is_zone_name(&before[old].zone) => added(*new, listens, "").into(),
             false => added(*new, listens, &before[old].zone).into(),
         };
         client.administer(command::Request::Change(add), asked.timeout).await?;
@@ -279,7 +281,7 @@ fn is_moving_data(metadata: &Metadata) -> bool {
     let balance = metadata.balance();
     let owners = metadata.plan().map_or(&[][..], |plan| &plan.nodes);
     let is_draining = metadata.members().iter().any(|(node, member)| member.is_draining && owners.contains(node));
-    !balance.is_paused && (balance.evenly || is_draining)
+    !balance.is_paused && (balance.evenly || is_draining || !metadata.replication_changes().is_empty())
 }
 
 /// Warns if data movement is paused, because a drain then makes no progress.

@@ -24,7 +24,7 @@ use stormglass_server::render::{add_bytes, base64_unless_text, object_of_key, ro
 use crate::arguments::Target;
 use crate::connection::connect_to;
 use crate::error::{Failed, not_read};
-use crate::output::{harmless, is_unread, print, say};
+use crate::output::{counted, harmless, is_unread, print, say};
 use crate::values::{row_text, typed_key};
 
 #[derive(Debug, Args)]
@@ -33,7 +33,7 @@ use crate::values::{row_text, typed_key};
     stormglass scan --from b --until d --data ./data\n  \
     stormglass scan --reverse --limit 1   # the last key\n  \
     stormglass scan --all --json > rows.json\n\n\
-    Each line is one row: key, tab, value. A newline within a row is shown as \\n. With --json, a key or value that is \
+    Each line is one row: key, tab, value, and the number of its other siblings, if it has any. A newline within a row is shown as \\n. With --json, a key or value that is \
     not UTF-8 also has a key_base64 or value_base64 field; use that field when it is present. If rows remain at the \
     limit, the resume key is printed to standard error: with --json as {\"more\": true, \"from\": KEY}, or \"until\" with \
     --reverse.")]
@@ -83,7 +83,13 @@ pub(crate) async fn on_node(scan: &Scan, json: bool) -> Result<ExitCode, Failed>
     let range = client.scan().from(from).until(&until).level(target.consistency);
     let range = if scan.reverse { range.descending() } else { range };
     let line = |row: Row| {
-        let line = if json { row_json(&row, scan.json_values) } else { row_text(&row.key, &row.value) };
+        let line = match row.other_siblings {
+            _ if json => row_json(&row, scan.json_values),
+            0 => row_text(&row.key, &row.value),
+            others => {
+                format!("{}\t(and {})", row_text(&row.key, &row.value), counted(others as u64, "sibling", "siblings"))
+            }
+        };
         (row.key, line)
     };
     let page = async |after, limit| {

@@ -54,7 +54,7 @@ pub(crate) enum Keyspace {
     Migration(Migrations),
     /// Validate documents against a JSON Schema.
     #[command(subcommand)]
-    #[command(after_help = "Example:\n  stormglass keyspace schema set people person.json --refuse")]
+    #[command(after_help = "Example:\n  stormglass keyspace schema set people person.json")]
     Schema(Schemas),
 }
 
@@ -87,6 +87,9 @@ pub(crate) struct OfKeyspace {
     /// How concurrent writes are resolved [default: lww].
     #[arg(long, value_enum)]
     pub(crate) conflict: Option<Conflict>,
+    /// What orders last-write-wins writes that wait for a majority [default: quorum].
+    #[arg(long, value_enum)]
+    pub(crate) order: Option<Order>,
     #[command(flatten)]
     pub(crate) kind: crate::keyspace::kind::KindOptions,
     /// Default consistency level for writes [default: quorum].
@@ -115,6 +118,23 @@ impl From<Conflict> for metadata::Conflict {
             Conflict::Lww => Self::Lww,
             Conflict::Siblings => Self::Siblings,
             Conflict::Linearizable => Self::Linearizable,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum Order {
+    /// A write first asks the replicas for their highest timestamp, so it supersedes every earlier write.
+    Quorum,
+    /// The coordinator's clock. That saves a round trip, and loses writes if the clocks differ.
+    Clock,
+}
+
+impl From<Order> for metadata::WriteOrder {
+    fn from(order: Order) -> Self {
+        match order {
+            Order::Quorum => Self::Quorum,
+            Order::Clock => Self::Clock,
         }
     }
 }

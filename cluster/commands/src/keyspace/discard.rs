@@ -11,12 +11,12 @@ use serde_json::json;
 use stormglass_node::Feature;
 use stormglass_node::cells::{Rows, Selection};
 use stormglass_node::limits::MAX_SCAN_ROWS;
-use stormglass_node::metadata::{Command, Kind};
+use stormglass_node::metadata::{Command, Kind, TableDefinition};
 use stormglass_node::outcome::{ErrorCode, Level};
 
 use super::arguments::Discard;
 use crate::arguments::Asked;
-use crate::connection::{NodeClient, admin, change, print_entry};
+use crate::connection::{NodeClient, admin, change, document, print_entry};
 use crate::error::Failed;
 use crate::output::{print, say, wrapped};
 
@@ -96,6 +96,12 @@ pub(super) async fn truncate(discard: &Discard, json: bool) -> Result<ExitCode, 
 
 /// Says on standard error what is discarded, and prints the result of a dry run. Only a dry run can fail.
 async fn announce(Discard { name, dry_run, asked }: &Discard, definition: bool, json: bool) -> Result<(), Failed> {
+    let table = async { document::<TableDefinition>(&format!("table/{name}"), asked).await };
+    if *dry_run && table.await.is_ok_and(|table| table.is_some_and(|table| table.is_protected())) {
+        let reason =
+            format!("table `{}` has deletion protection, so the command would be refused", name.escape_debug());
+        return Err(Failed::new(ErrorCode::InvalidState, reason));
+    }
     let timeout = if *dry_run { asked.timeout } else { asked.timeout.min(COUNT_TIME) };
     let contents = match Contents::read(name, &Asked { timeout, ..asked.clone() }).await {
         Ok(contents) => contents,

@@ -50,6 +50,7 @@ fn options(of: &OfKeyspace) -> KeyspaceOptions {
         kind: of.kind.kind,
         replication: of.replication,
         conflict: of.conflict.map(Into::into),
+        order: of.order.map(Into::into),
         write: of.write.clone(),
         read: of.read.clone(),
         families: of.kind.families.clone(),

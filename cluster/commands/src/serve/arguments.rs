@@ -25,7 +25,8 @@ use stormglass_server::http::Origin;
     backup_store: s3://acme-backups/prod  # and a bucket for their copies\n\n\
     For a node that joins through `stormglass cluster init` or `stormglass cluster add`, replace `nodes` with:\n\n  \
     listen: 127.0.0.1:7101\n\n\
-    Beside `nodes`, `listen` is the address to bind, such as 0.0.0.0:7101.\n\n\
+    Beside `nodes`, `listen` is the address to bind, such as 0.0.0.0:7101. A port beyond loopback needs `security:`, or \
+    --insecure.\n\n\
     Each option can also be a key of the file, such as `http: 127.0.0.1:8101`. A variable such as STORMGLASS_SERVE_HTTP \
     overrides its key, and an option overrides both.\n\n\
     The log goes to standard error. Each line has a time, a level (INFO, WARN, ERROR) and a message; with --json it is \
@@ -48,21 +49,23 @@ pub(crate) struct Serve {
     /// when the node returns. 0 records only partitions [default: 128MiB].
     #[arg(long, value_name = "SIZE", value_parser = engine::quantity::bytes)]
     pub(crate) hints: Option<u64>,
-    /// Also serve the HTTP/JSON API at this address, such as 127.0.0.1:8101. Without `security:`, anyone who can reach it can read
-    /// and change all data.
+    /// Also serve the HTTP/JSON API at this address, such as 127.0.0.1:8101.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) http: Option<String>,
     /// Let browser pages from this origin use the HTTP API, such as https://db.example.com. Can be repeated. Requests from any other origin
     /// than the node's own address are refused.
     #[arg(long, value_name = "ORIGIN")]
     pub(crate) http_origin: Vec<Origin>,
-    /// Also serve DynamoDB's protocol at this address, such as 127.0.0.1:8000. Without `security:`, anyone who can reach it can read
-    /// and change all tables.
+    /// Also serve DynamoDB's protocol at this address, such as 127.0.0.1:8000.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) dynamodb: Option<String>,
     /// With `security:`, the file from which the secrets of access keys are derived. All nodes need the same one.
     #[arg(long, value_name = "FILE")]
     pub(crate) dynamodb_key: Option<PathBuf>,
+    /// Let ports listen beyond loopback without `security:`, and answer to any host name. Anyone who reaches one can read and erase all
+    /// data.
+    #[arg(long, env = "STORMGLASS_INSECURE", value_parser = clap::builder::BoolishValueParser::new())]
+    pub(crate) insecure: bool,
     /// Shut down, as on SIGTERM, when standard input closes. A parent process that holds the pipe then stops the node however it exits.
     #[arg(long)]
     pub(crate) end_with_input: bool,

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use stormglass_node::config::ServeConfig;
 use stormglass_node::node::Node;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
@@ -15,6 +16,19 @@ use crate::connection::connect;
 
 const TIMEOUT: Duration = Duration::from_secs(2);
 const INTERVAL: Duration = Duration::from_secs(1);
+
+/// `cluster add` prevents this state, but the cluster may have grown under an earlier version, or the key may have been removed.
+pub(super) fn warn_if_unpinned(node: &Node<RealClusterWorld>, config: &ServeConfig) {
+    let Some(view) = node.group().map(|group| group.view()) else { return };
+    let own = config.node.node;
+    if config.cluster.is_none() && config.initial_members.keys().eq([&own]) && view.status.disks.len() > 1 {
+        tracing::warn!(
+            "the configuration of {own} lists only itself, so on an empty disk it would start a second cluster; add \
+             `cluster: {:016x}` to it",
+            view.status.cluster
+        );
+    }
+}
 
 /// Returns once the node has a cluster, or has been told of one.
 pub(super) async fn search(node: &Node<RealClusterWorld>, own: NodeId, listed: &BTreeMap<NodeId, String>) {

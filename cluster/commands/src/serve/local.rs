@@ -2,7 +2,7 @@
 //! It also takes its options as DynamoDB Local spells them.
 
 use std::ffi::OsString;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -43,9 +43,9 @@ pub(crate) struct Local {
     /// The port; 0 takes a free one.
     #[arg(long, default_value_t = 8000)]
     port: u16,
-    /// The address to bind. Anyone who can reach it can read and change all tables.
-    #[arg(long, value_name = "IP", default_value = "127.0.0.1")]
-    host: IpAddr,
+    /// The address to bind [default: 127.0.0.1]. With it, anyone who reaches the port can read and change all tables, under any host name.
+    #[arg(long, value_name = "IP")]
+    host: Option<IpAddr>,
     /// Write no files, and lose all data at the end.
     #[arg(long, alias = "inMemory", conflicts_with = "db_path")]
     in_memory: bool,
@@ -91,7 +91,9 @@ pub(crate) async fn local(local: &Local, json: bool) -> Result<ExitCode, Failed>
 async fn listen(local: &Local) -> Result<Listener, Failed> {
     let named = local.cors.iter().map(|origin| origin.trim()).filter(|origin| *origin != "*");
     let origins = named.map(str::parse).collect::<Result<Vec<Origin>, _>>().map_err(Failed::usage)?;
-    let listener = http::listen(&SocketAddr::new(local.host, local.port).to_string(), &origins, None).await?;
+    let address = SocketAddr::new(local.host.unwrap_or(Ipv4Addr::LOCALHOST.into()), local.port);
+    let listener = http::listen(&address.to_string(), &origins, None).await?;
+    let listener = if local.host.is_some() { listener.with_any_host() } else { listener };
     let listener = listener.with_connections_max(descriptors::connections_per_port());
     Ok(if origins.len() < local.cors.len() { listener.with_any_origin() } else { listener })
 }
@@ -101,6 +103,7 @@ async fn run(local: &Local, json: bool) -> Result<(), Failed> {
     if let Some(directory) = directory.as_ref().filter(|directory| !directory.is_dir()) {
         return Err(Failed::usage(format!("--db-path: {} is not a directory; create it", directory.display())));
     }
+    crate::files::make_private();
     let unheard = |error| Failed::environment(format!("cannot install signal handlers: {error}"));
     let mut signals = Signals::listen().map_err(unheard)?;
     if local.end_with_input {
@@ -109,7 +112,7 @@ async fn run(local: &Local, json: bool) -> Result<(), Failed> {
     let listener = listen(local).await?;
     let address =
         listener.local_addr().map_err(|error| Failed::environment(format!("cannot find the port: {error}")))?;
-    if !local.host.to_canonical().is_loopback() {
+    if !address.ip().to_canonical().is_loopback() {
         tracing::warn!("anyone who reaches {address} can read and erase all tables");
     }
     let place = directory.as_ref().map_or("memory".to_string(), |directory| directory.display().to_string());

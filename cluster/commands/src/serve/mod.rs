@@ -12,6 +12,7 @@ mod backups;
 mod cgroup;
 mod check;
 mod descriptors;
+mod exposure;
 mod former_cluster;
 pub(crate) mod local;
 pub(crate) mod log;
@@ -62,7 +63,7 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
     log::start(level, logs_json).map_err(|error| Failed::environment(format!("cannot start the log: {error}")))?;
     std::panic::set_hook(Box::new(log_panic));
     let ended = async { run(&settings?).await }.await.or_else(|failed| {
-        tracing::error!("{}", failed.message());
+        failed.message().lines().for_each(|line| tracing::error!("{line}"));
         if json { Err(failed) } else { Ok(failed.exit_code()) }
     });
     log::flush();
@@ -132,12 +133,16 @@ async fn open(
     signal = signals.stop() => return stopping(signal),
     socket = network::own_address(listen) => socket?,
     };
+    exposure::check_bound(file, listen, socket.ip()).map_err(Failed::usage)?;
     check::stranded(file, socket.ip()).into_iter().for_each(|warning| tracing::warn!("{warning}"));
     let world = network::listen(file, (socket, connections_max), security.clone()).await?;
     let mut listeners = [None, None];
     for (listener, address) in listeners.iter_mut().zip([&file.http, &file.dynamodb]) {
         let Some(address) = address else { continue };
         let bound = http::listen(address, &settings.origins, security.clone()).await?;
+        let port = bound.local_addr().map_err(|error| Failed::environment(format!("cannot find the port: {error}")))?;
+        exposure::check_bound(file, address, port.ip()).map_err(Failed::usage)?;
+        let bound = if exposure::is_declared_insecure(file) { bound.with_any_host() } else { bound };
         // The two ports share the descriptors that are meant for HTTP.
         let ports = 1 + usize::from(file.http.is_some() && file.dynamodb.is_some());
         *listener = Some(bound.with_connections_max(connections_max / ports));
@@ -162,6 +167,7 @@ async fn open(
         }
     }
     node.set_initial_members(file.initial_members.keys().copied().collect());
+    former_cluster::warn_if_unpinned(&node, file);
     node.set_reopenings(opening.reopenings);
     node.set_build(BUILD);
     if file.is_advertised {

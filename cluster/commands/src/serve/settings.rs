@@ -1,7 +1,6 @@
 //! A node's settings, from its file, the environment and the options, in rising precedence.
 //! Everything that can be checked without binding a port or opening the data is checked here, which is what `--check` runs.
 
-use std::net::{IpAddr, ToSocketAddrs as _};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -43,6 +42,7 @@ impl Settings {
         config.backups = serve.backups.clone().or(config.backups);
         config.hints = serve.hints.or(config.hints);
         config.end_with_input |= serve.end_with_input;
+        config.insecure |= serve.insecure;
         let log_level = serve.log_level.as_deref().or(config.log_level.as_deref()).unwrap_or("info");
         let log_level = super::log::parse_level(log_level).map_err(Failed::usage)?;
         let of_file: Result<Vec<Origin>, _> = config.http_origins.iter().map(|origin| origin.parse()).collect();
@@ -52,6 +52,7 @@ impl Settings {
             return Err(Failed::usage("HTTP origins need an HTTP address: pass --http, or set `http`"));
         }
         super::check::refuse_impossible(&config).map_err(Failed::usage)?;
+        super::exposure::check(&config).map_err(Failed::usage)?;
         let access_keys = match (&config.dynamodb_key, config.dynamodb.is_some() && config.security.is_some()) {
             (None, false) => Ok(None),
             (Some(file), true) => AccessKeys::load(file).map(Some),
@@ -71,33 +72,15 @@ impl Settings {
     pub(super) fn warnings(&self) -> Vec<String> {
         let expired = self.tls.as_ref().and_then(|tls| tls.ca_expires()).filter(|expires| *expires < SystemTime::now());
         let expired = expired.map(|expires| {
-let expires = humantime::format_rfc3339_seconds(expires);
-format!("a trusted CA expired at {expires}: most HTTP clients refuse the certificates that it has signed; replace it")
-});
-        self.exposure().into_iter().chain(expired).chain(super::backups::unbounded(&self.backups)).collect()
-    }
-
-    /// Who can use the node, if that is everybody.
-    fn exposure(&self) -> Option<String> {
-        let is_remote = |address: &&String| {
-            let resolved = address.to_socket_addrs().into_iter().flatten();
-            resolved.map(|socket| socket.ip()).any(|ip: IpAddr| !ip.to_canonical().is_loopback())
-        };
-        let consequence = "can read and erase all data, or pose as a node";
-        match &self.config.security {
-            Some(security) if security.policy.is_permissive => {
-                Some(format!("security mode is permissive: a client without a credential {consequence}"))
-            }
-            Some(_) => None,
-            None => {
-                let address = [&self.config.listen]
-                    .into_iter()
-                    .chain(&self.config.http)
-                    .chain(&self.config.dynamodb)
-                    .find(is_remote)?;
-                Some(format!("there is no `security:` section: anyone who reaches {address} {consequence}"))
-            }
-        }
+            let expires = humantime::format_rfc3339_seconds(expires);
+            let consequence = "most HTTP clients refuse the certificates that it has signed";
+            format!("a trusted CA expired at {expires}: {consequence}; replace it")
+        });
+        super::exposure::warning(&self.config)
+            .into_iter()
+            .chain(expired)
+            .chain(super::backups::unbounded(&self.backups))
+            .collect()
     }
 
     /// Opens the audit log and starts following the certificates. Call it once.

@@ -70,13 +70,19 @@ impl Group {
         let _ = self.shared.inbox.send(Event::Clearance(clearance)).await;
     }
 
+    /// Keeps the member out of Raft while its data directory may be an old copy of its files, or lets it back in.
+    #[doc(hidden)]
+    pub fn hold_back_as_file_copy(&self, holds: bool) {
+        self.shared.is_file_copy.store(holds, Ordering::Release);
+    }
+
     /// Whether [`Self::moved`] reflects the configured addresses. Until then a copy of the member would pass for the original.
     #[doc(hidden)]
     pub fn knows_address(&self) -> bool {
         self.shared.addresses_published.load(Ordering::Acquire) == self.shared.addresses_sent.load(Ordering::Acquire)
     }
 
-    /// Whether the member has moved, and waits for [`Clearance::Cleared`].
+    /// Whether the member takes no part in Raft, because it has moved or runs on a copy of its files.
     #[doc(hidden)]
     pub fn is_held_back(&self) -> bool {
         self.shared.is_held_back.load(Ordering::Acquire)

@@ -4,6 +4,7 @@
 //!   rows of 51, or `cluster: 51`   never bootstraps; joins only 51, or a cluster that was recovered from it
 //!   called by a member of 51       does not bootstrap until it is restarted
 //!   `nodes:` lists only others     bootstraps only together with one of them
+//!   `nodes:` lists only itself     admits no other member until it has `cluster:`
 //! ```
 //!
 //! Keyspace ids and epochs start again in a new cluster, which would serve old rows under new names. No I/O.
@@ -98,6 +99,16 @@ impl Affiliation {
                 "the configuration of {own} lists other initial members, such as {listed}. To join their cluster, run \
                  `stormglass cluster add {own} HOST:PORT --node MEMBER_ADDRESS`, or `cluster move` if {own} was a member. To start a new \
                  cluster without them, remove the `nodes` key"
+            )
+        })
+    }
+
+    /// Why `cluster` must not grow: with an empty disk, this node's file would make it bootstrap another one.
+    pub(super) fn forbids_growth(&self, own: NodeId, cluster: u64) -> Option<String> {
+        (self.ties.pinned == 0 && self.initial_members.iter().eq([&own])).then(|| {
+            format!(
+                "the configuration of {own} lists only itself, so on an empty disk it would start a second cluster; add \
+                 `cluster: {cluster:016x}` to it (or set STORMGLASS_SERVE_CLUSTER), restart {own}, and repeat the command"
             )
         })
     }

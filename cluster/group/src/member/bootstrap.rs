@@ -32,6 +32,8 @@ pub struct ConfiguredNodes {
     /// The zone of each node that has one.
     pub zones: BTreeMap<NodeId, String>,
     pub replication: usize,
+    /// Whether the file leaves `replication` unset.
+    pub follows_nodes: bool,
     pub partitions: u32,
     /// The highest cluster version to bootstrap at.
     pub cluster_version: u32,
@@ -144,7 +146,7 @@ impl Bootstrap {
         }
         let now = local.now();
         let from_file = self.from_file.as_ref().filter(|_| affiliation.forbids_bootstrap(local.node, 0).is_none())?;
-        let ConfiguredNodes { addresses, replication, partitions, .. } = &from_file.file;
+        let ConfiguredNodes { ref addresses, replication, follows_nodes, partitions, .. } = from_file.file;
         for node in addresses.keys().filter(|node| **node != local.node) {
             local.probe_disk((*node, 0), from_file.own_address(local.node).clone(), 0);
         }
@@ -152,8 +154,7 @@ impl Bootstrap {
             return None;
         }
         let Step::Bootstrap(members) = from_file.decide(local.node, local.identity.disk) else { return None };
-        let founding =
-            Founding { cluster: local.new_id(), members, replication: *replication, partitions: *partitions };
+        let founding = Founding { cluster: local.new_id(), members, replication, partitions, follows_nodes };
         Some(self.adopt(founding))
     }
 
@@ -222,6 +223,7 @@ mod tests {
     fn from_file(others: &[(u16, u64)]) -> FileBootstrap {
         let addresses = (1..=3).map(|node| (NodeId(node), format!("h{node}:1"))).collect();
         let mut from_file = FileBootstrap::new(ConfiguredNodes {
+            follows_nodes: false,
             addresses,
             zones: BTreeMap::new(),
             replication: 3,

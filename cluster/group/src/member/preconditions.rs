@@ -10,17 +10,31 @@ use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_world::NodeId;
 
 use super::addresses::Addresses;
+use super::affiliation::Affiliation;
 use super::contacts::Contacts;
 use super::local::Local;
 
-pub(super) fn check(command: &Command, local: &Local, contacts: &Contacts, addresses: &Addresses) -> Result<(), Error> {
+pub(super) fn check(
+    command: &Command,
+    local: &Local,
+    contacts: &Contacts,
+    addresses: &Addresses,
+    affiliation: &Affiliation,
+) -> Result<(), Error> {
     let refused = |code, message: String| Err(Error::not_applied(code, message));
     if let Some(feature) = command.feature().filter(|feature| !local.metadata.supports(*feature)) {
         return refused(ErrorCode::UpgradeRequired, feature.needs_upgrade());
     }
+    // Below the cluster version in which every member checks it.
+    local.metadata.check_unprotected(command).map_err(|refused| refused.error())?;
     let is_up = |node| !contacts.is_silent(local, node);
     let membership = &local.machine.status().membership;
     match command {
+        Command::AddNode { .. } | Command::AddNodeInZone { .. }
+            if let Some(reason) = affiliation.forbids_growth(local.node, local.identity.cluster) =>
+        {
+            refused(ErrorCode::InvalidState, reason)
+        }
         Command::RemoveNode { node } if is_up(*node) && is_handing_over(local, *node) => {
             refused(ErrorCode::Conflict, format!("{node} is still handing over its rows; retry shortly"))
         }

@@ -21,6 +21,10 @@ use stormglass_protocol::wire::{self, SPEAK_VERSION};
 use stormglass_world::{Instant, NodeId};
 
 use super::local::Local;
+use crate::store::RestoreMark;
+
+/// Half of the GC grace period: backups of single nodes that are further apart can bring deleted keys back.
+const APART_MICROS_MAX: u64 = 30 * 60 * 1_000_000;
 
 /// How long a restored node waits before forming a cluster, in case live members unknown to its backup contact it.
 const LISTENING: Duration = Duration::from_secs(2);
@@ -35,6 +39,22 @@ struct Progress {
     applied: u64,
     /// Whether its disk held all its replicas at backup time.
     is_filled: bool,
+    /// The id of its cluster backup; 0 for the backup of a single directory.
+    backup: u64,
+    /// The placement epoch of its metadata; 0 if that is unknown.
+    epoch: u64,
+    /// When its backup was made, in microseconds since 1970; 0 if that is unknown.
+    taken_micros: u64,
+}
+
+impl Progress {
+    /// Whether rows may be missing between the two, or their transactions be split. Without a manifest, only a move or time shows that.
+    fn is_of_other_backup(&self, other: &Self) -> bool {
+        let is_known = self.epoch != 0 && other.epoch != 0;
+        let (earlier, later) = (self.taken_micros.min(other.taken_micros), self.taken_micros.max(other.taken_micros));
+        let are_apart = self.epoch != other.epoch || (earlier != 0 && later - earlier > APART_MICROS_MAX);
+        is_known && (self.backup != other.backup || (self.backup == 0 && are_apart))
+    }
 }
 
 /// Another member's latest probe response.
@@ -65,16 +85,22 @@ enum Step {
 }
 
 impl Restored {
-    /// `disk` is the node's disk id at backup time.
-    pub(super) fn new(node: NodeId, disk: u64, metadata: &Metadata, applied: u64) -> Self {
+    pub(super) fn new(
+        node: NodeId,
+        RestoreMark { disk, backup, taken_micros }: RestoreMark,
+        metadata: &Metadata,
+        applied: u64,
+    ) -> Self {
         let is_own = metadata.members().get(&node).is_some_and(|member| member.disk == disk);
         let is_filled = is_own && metadata.placement().is_some_and(|placement| !placement.is_filling(node, disk));
-        let progress = Progress { applied, is_filled };
+        let progress =
+            Progress { applied, is_filled, backup, taken_micros, epoch: metadata.plan().map_or(0, |plan| plan.epoch) };
         Self { cluster: metadata.cluster(), progress, others: BTreeMap::new(), living: None }
     }
 
     pub(super) fn to_wire(&self) -> wire::Restored {
-        wire::Restored { applied: self.progress.applied, is_filled: self.progress.is_filled }
+        let Progress { applied, is_filled, backup, epoch, taken_micros } = self.progress;
+        wire::Restored { applied, is_filled, backup, epoch, taken_micros }
     }
 
     /// Records that a member of a live cluster contacted this node.
@@ -90,7 +116,13 @@ impl Restored {
         peer: PeerIdentity,
         restored: Option<wire::Restored>,
     ) {
-        let progress = restored.map(|wire::Restored { applied, is_filled }| Progress { applied, is_filled });
+        let progress = restored.map(|wire::Restored { applied, is_filled, backup, epoch, taken_micros }| Progress {
+            applied,
+            is_filled,
+            backup,
+            epoch,
+            taken_micros,
+        });
         if progress.is_none() && peer.cluster != 0 {
             self.living = Some(node);
         } else if self.living == Some(node) {
@@ -120,6 +152,14 @@ impl Restored {
             return Some(format!(
                 "{own} and {other} were restored from backups of different clusters; restore both from the \
                      same backup, or delete the data of the wrong node so that it is rebuilt from the others"
+            ));
+        }
+        let is_mixed =
+            |other: &Other| other.progress.is_some_and(|progress| progress.is_of_other_backup(&self.progress));
+        if let Some((other, _)) = present.iter().find(|(_, other)| is_mixed(other)) {
+            return Some(format!(
+                "{own} and {other} were restored from different backups, which together may lack rows; restore all nodes \
+                 with the same `--backup`, or delete the data of a node that lacks it so that it is rebuilt from the others"
             ));
         }
         // Ties go to the lowest node id.
@@ -206,11 +246,17 @@ mod tests {
     /// A node with metadata up to index 90. Each peer is given with its cluster and its applied index if it was
     /// restored.
     fn restored(others: &[(u16, u64, Option<u64>)]) -> Restored {
-        let progress = |applied| Progress { applied, is_filled: true };
+        let progress = |applied| Progress { applied, is_filled: true, backup: 4, epoch: 2, taken_micros: 1 };
         let mut restored = Restored { cluster: 51, progress: progress(90), others: BTreeMap::new(), living: None };
         for (node, cluster, applied) in others {
             let peer = PeerIdentity { cluster: *cluster, disk: 9, speaks: 1 };
-            let reported = applied.map(|applied| wire::Restored { applied, is_filled: true });
+            let reported = applied.map(|applied| wire::Restored {
+                applied,
+                is_filled: true,
+                backup: 4,
+                epoch: 2,
+                taken_micros: 1,
+            });
             restored.hear_identity(NodeId(*node), NOW, peer, reported);
         }
         restored
@@ -233,6 +279,25 @@ mod tests {
     }
 
     #[test]
+    fn nodes_of_different_backups_form_no_cluster() {
+        let with_n3 = |own_backup, backup, epoch, taken_micros| {
+            let mut restored = restored(&[(2, 0, None)]);
+            restored.progress.backup = own_backup;
+            let peer = PeerIdentity { cluster: 51, disk: 9, speaks: 1 };
+            let reported = wire::Restored { applied: 80, is_filled: true, backup, epoch, taken_micros };
+            restored.hear_identity(NodeId(3), NOW, peer, Some(reported));
+            restored
+        };
+        let mixed = "n1 and n3 were restored from different backups";
+        waits(&with_n3(4, 5, 2, 1), 1, mixed);
+        waits(&with_n3(0, 0, 2, 2 * APART_MICROS_MAX), 1, mixed);
+        waits(&with_n3(0, 0, 3, 1), 1, mixed);
+        for same in [with_n3(4, 4, 3, 2 * APART_MICROS_MAX), with_n3(0, 0, 2, APART_MICROS_MAX)] {
+            assert_eq!(same.decide(NodeId(1), &members(&[1, 2, 3]), NOW), Step::Restart);
+        }
+    }
+
+    #[test]
     fn a_restored_node_waits_for_live_or_unreachable_members() {
         waits(&restored(&[(2, 51, None), (3, 51, Some(80))]), 1, "n2 was not");
         waits(&restored(&[(2, 51, Some(80))]), 1, "is waiting for n3");
@@ -246,7 +311,12 @@ mod tests {
         waits(&later, 1, "is waiting for n3");
         let mut restored_since = restored(&[(2, 51, None), (3, 51, Some(80))]);
         let peer = PeerIdentity { cluster: 51, disk: 9, speaks: 1 };
-        restored_since.hear_identity(NodeId(2), NOW, peer, Some(wire::Restored { applied: 80, is_filled: true }));
+        restored_since.hear_identity(
+            NodeId(2),
+            NOW,
+            peer,
+            Some(wire::Restored { applied: 80, is_filled: true, backup: 4, epoch: 2, taken_micros: 1 }),
+        );
         assert_eq!(restored_since.decide(NodeId(1), &members(&[1, 2, 3]), NOW), Step::Restart);
         // Contact from a member that is not in the backup.
         let mut alone = restored(&[]);

@@ -124,7 +124,7 @@ impl Participant {
         }
         probe("metadata: a survivor starts a new group");
         recovery::start_alone(&mut self.local);
-        self.clearance = Clearance::Cleared;
+        self.clear_by_operator();
         self.leadership.reset();
         self.forks.reset();
         self.reload_members();
@@ -144,10 +144,16 @@ impl Participant {
             self.discard_log(Stored { hard_state: self.local.machine.stored().0, ..Stored::default() });
             self.local.identity.cluster = cluster;
             self.successors = Successors::joining();
-            self.clearance = Clearance::Cleared;
+            self.clear_by_operator();
         }
         self.pending.done.push(reply);
         Ok(())
+    }
+
+    /// An operator has chosen this process, whatever it may be a copy of.
+    fn clear_by_operator(&mut self) {
+        self.clearance = Clearance::Cleared;
+        self.is_file_copy.store(false, std::sync::atomic::Ordering::Release);
     }
 
     /// The response to a request that must not rejoin, or does not ask to.

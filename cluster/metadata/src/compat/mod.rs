@@ -340,7 +340,7 @@ impl Request {
     /// Makes the receiving node leave its cluster for `cluster`, which was recovered from it. The node keeps its rows.
     pub fn rejoin(cluster: u64) -> Self {
         // No bootstrap has an empty member list, and older builds refuse one.
-        Self::Found(Founding { cluster, members: BTreeMap::new(), replication: 0, partitions: 0 })
+        Self::Found(Founding { cluster, members: BTreeMap::new(), replication: 0, partitions: 0, follows_nodes: false })
     }
 }
 

@@ -59,7 +59,7 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             "table" => is::<super::tables::TableDefinition>(document),
             "setting" => is::<Setting>(document),
             "principal" => is::<stormglass_protocol::access::Principal>(document),
-            "gate" => is::<u64>(document),
+            "gate" | "revoked" => is::<u64>(document),
             "client" => is::<Remembered>(document),
             "change" => is::<StoredChange>(document),
             _ => Err("unknown record type".to_string()),

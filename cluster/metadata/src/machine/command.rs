@@ -17,7 +17,7 @@ use stormglass_world::NodeId;
 use super::handover::SetSources;
 use super::kinds::{KeyspaceSchema, Kind};
 use super::migrations::MigrationStep;
-use super::records::{Answer, Balance, ExpectedSetting, Founding, Keyspace};
+use super::records::{Answer, Balance, ExpectedSetting, Founding, Keyspace, WriteOrder};
 use super::tables::TableDefinition;
 
 /// A change to the metadata.
@@ -134,6 +134,14 @@ impl Command {
         match self {
             Self::DiskFilled { unread, .. } | Self::PartitionsFilled { unread, .. } if !unread.is_empty() => {
                 Some(Feature::Handover)
+            }
+            Self::CreateKeyspace { keyspace, .. }
+            | Self::CreateKeyspaceOfKind { keyspace, .. }
+            | Self::CreateKeyspaceOfModel { keyspace, .. }
+            | Self::AlterKeyspace { keyspace, .. }
+                if keyspace.order == WriteOrder::Clock =>
+            {
+                Some(Feature::WriteOrders)
             }
             Self::DiskRolledBack { .. } => Some(Feature::Witnesses),
             Self::Shrink { .. } | Self::Reinstate { .. } => Some(Feature::RemovingDeadNodes),

@@ -21,6 +21,7 @@ impl Refused {
             | Self::Layout(_)
             | Self::TooFewNodes(..)
             | Self::SiblingDocuments
+            | Self::NoClockOrder
             | Self::CellsAreLww => ErrorCode::InvalidRequest,
             Self::BadLevel(_) => ErrorCode::InvalidConsistencyLevel,
             Self::TooLong => ErrorCode::ValueTooLarge,
@@ -53,6 +54,7 @@ impl Refused {
             | Self::NoMigration(_)
             | Self::IndexOnMigration(_)
             | Self::MigrationUnderIndex(_)
+            | Self::Protected(_)
             | Self::Full => ErrorCode::InvalidState,
             Self::OtherAddress(_) | Self::OtherDisk(_) | Self::StalePlan { .. } | Self::GateClosed(_) => {
                 ErrorCode::Conflict
@@ -103,7 +105,13 @@ mod tests {
 
     fn metadata(version: u32) -> Metadata {
         let member = Member { address: "h:1".into(), disk: 1, speaks: 1, ..Member::default() };
-        let bootstrap = Founding { cluster: 7, members: [(NodeId(1), member)].into(), replication: 1, partitions: 4 };
+        let bootstrap = Founding {
+            cluster: 7,
+            members: [(NodeId(1), member)].into(),
+            replication: 1,
+            partitions: 4,
+            follows_nodes: false,
+        };
         let mut metadata = Metadata::found(&bootstrap).unwrap();
         metadata.table.put("rules".to_string(), &version);
         metadata

@@ -18,7 +18,13 @@ impl Log {
     fn new(nodes: u16, replication: usize, speaks: u32) -> Self {
         let member =
             |node| (NodeId(node), Member { address: format!("h:{node}"), disk: 1, speaks, ..Member::default() });
-        let founding = Founding { cluster: 7, members: (1..=nodes).map(member).collect(), replication, partitions: 8 };
+        let founding = Founding {
+            cluster: 7,
+            members: (1..=nodes).map(member).collect(),
+            replication,
+            partitions: 8,
+            follows_nodes: false,
+        };
         Self { metadata: Metadata::found(&founding).unwrap(), index: 1 }
     }
 

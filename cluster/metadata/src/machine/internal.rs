@@ -363,7 +363,13 @@ mod tests {
         let member = |node: u16| {
             (NodeId(node), Member { address: format!("h:{node}"), disk: 1, speaks: SPEAK_VERSION, ..Member::default() })
         };
-        let founding = Founding { cluster: 1, members: (1..=3).map(member).collect(), replication: 3, partitions: 4 };
+        let founding = Founding {
+            cluster: 1,
+            members: (1..=3).map(member).collect(),
+            replication: 3,
+            partitions: 4,
+            follows_nodes: false,
+        };
         let mut metadata = Metadata::found(&founding).unwrap();
         let (users, name) = (|| "users".to_string(), || "by-email".to_string());
         let keyspace = Keyspace { replication: 1, conflict: Conflict::Linearizable, ..Keyspace::default() };

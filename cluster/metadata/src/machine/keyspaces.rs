@@ -16,11 +16,12 @@ use stormglass_model::cells::Former;
 use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{DATA_KEYSPACE, PlacementError, has_partitioner, with_partitioner};
 
+use super::following::FOLLOWED_MAX;
 use super::internal::{Feed, INTERNAL_MODEL, Tracking, Uniqueness, is_internal};
 use super::kinds::{Index, KeyspaceSchema, Kind};
 use super::migrations::{Migration, MigrationOrigin};
 use super::outcome::{Done, Refused};
-use super::records::{Conflict, Keyspace};
+use super::records::{Conflict, Keyspace, WriteOrder};
 use super::replication::check_levels;
 use super::state::{Metadata, check_name};
 use super::succession::Cluster;
@@ -220,6 +221,12 @@ fn last(document: &str) -> String {
     document.split_once('/').map_or(document, |(_, name)| name).to_string()
 }
 
+/// Siblings and registers have no use for clocks. A cell's time is its client's, and its stamp must order it among the deletions.
+pub(super) fn check_order(keyspace: &Keyspace, kind: &Kind) -> Result<(), Refused> {
+    let can_choose = keyspace.conflict == Conflict::Lww && !matches!(kind, Kind::Wide(_));
+    if keyspace.order == WriteOrder::Clock && !can_choose { Err(Refused::NoClockOrder) } else { Ok(()) }
+}
+
 impl Metadata {
     pub(super) fn create_keyspace(&mut self, index: u64, name: &str, keyspace: &Keyspace) -> Result<Done, Refused> {
         check_name(name)?;
@@ -230,9 +237,12 @@ impl Metadata {
             return Err(Refused::KeyspaceWasRemoved(name.to_string()));
         }
         self.check_fits_step(keyspace.replication)?;
+        check_order(keyspace, &Kind::Kv)?;
         self.check_settings(index, keyspace)?;
         let id = self.new_keyspace_id()?;
-        self.table.put(format!("keyspace/{name}"), &Keyspace { id, ..keyspace.clone() });
+        let follows_nodes =
+            keyspace.follows_nodes && keyspace.replication < FOLLOWED_MAX && self.default_follows_nodes();
+        self.table.put(format!("keyspace/{name}"), &Keyspace { id, follows_nodes, ..keyspace.clone() });
         Ok(Done::KeyspaceMade(name.to_string()))
     }
 
@@ -276,8 +286,10 @@ impl Metadata {
             return Err(Refused::ReplicationIsFixed { name: name.to_string(), replication, asked });
         }
         self.targets().get(&before.id).map_or(Ok(()), |target| check_levels(keyspace, *target))?;
+        check_order(keyspace, &self.keyspaces().kind(name))?;
         self.check_settings(index, keyspace)?;
-        self.table.put(format!("keyspace/{name}"), &Keyspace { id: before.id, ..keyspace.clone() });
+        let altered = Keyspace { id: before.id, follows_nodes: before.follows_nodes, ..keyspace.clone() };
+        self.table.put(format!("keyspace/{name}"), &altered);
         Ok(Done::KeyspaceChanged(name.to_string()))
     }
 

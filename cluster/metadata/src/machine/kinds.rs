@@ -118,6 +118,7 @@ impl Metadata {
             if keyspace.conflict != Conflict::Lww {
                 return Err(Refused::CellsAreLww);
             }
+            super::keyspaces::check_order(keyspace, kind)?;
             layout.check(self.plan().map_or(0, |plan| plan.partitions))?;
             self.pass_gate(index, "wide")?;
         }

@@ -208,8 +208,13 @@ mod tests {
     fn the_next_migration_starts_from_a_restored_schema_version() {
         for (version, migrations) in [(0, 1), (1, 3), (3, 3)] {
             let member = Member { address: "h:1".to_string(), disk: 1, speaks: SPEAK_VERSION, ..Member::default() };
-            let founding =
-                Founding { cluster: 7, members: [(NodeId(1), member)].into(), replication: 1, partitions: 1 };
+            let founding = Founding {
+                cluster: 7,
+                members: [(NodeId(1), member)].into(),
+                replication: 1,
+                partitions: 1,
+                follows_nodes: false,
+            };
             let mut metadata = Metadata::found(&founding).unwrap();
             let keyspace = Keyspace { replication: 1, conflict: Conflict::Linearizable, ..Keyspace::default() };
             metadata.create_keyspace_of_kind(2, "users", &keyspace, &Kind::Document).unwrap();

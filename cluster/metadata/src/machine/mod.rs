@@ -24,12 +24,15 @@ pub mod command;
 mod disks;
 mod effects;
 mod error_codes;
+mod following;
 mod gates;
 mod handover;
+mod host_zones;
 mod internal;
 mod keyspaces;
 mod kinds;
 mod losses;
+mod members;
 mod migrations;
 mod outcome;
 mod partitioners;
@@ -42,6 +45,7 @@ mod records;
 #[cfg(test)]
 mod released_tests;
 mod replication;
+mod revocations;
 mod scopes;
 mod shrink;
 mod state;
@@ -69,7 +73,7 @@ pub use rebalance::arrangement_of;
 pub use rebalance::{Planned, PlannedNode};
 pub use records::{
     Answer, Balance, Change, Conflict, ExpectedSetting, Founding, GroupStatus, Keyspace, Member, PeerIdentity, Plan,
-    Setting,
+    Setting, WriteOrder,
 };
 pub use replication::TARGETS;
 pub use state::{Diverged, Metadata};

@@ -159,6 +159,15 @@ pub enum Refused {
          support the new one"
     )]
     OtherRules { asked: u32, rules: u32 },
+    #[error(
+        "only a last-write-wins keyspace of keys or documents can order its writes by clocks; omit `--order`, or give documents `--conflict lww`"
+    )]
+    NoClockOrder,
+    #[error(
+        "table `{0}` has deletion protection; turn it off first, with `aws dynamodb update-table --table-name {0} \
+         --no-deletion-protection-enabled`"
+    )]
+    Protected(String),
 }
 
 fn describe_setting(setting: Option<&Setting>) -> String {

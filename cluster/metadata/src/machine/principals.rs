@@ -17,7 +17,8 @@ const PRINCIPALS_MAX: usize = 4_096;
 
 pub(super) fn of(table: &Table) -> Principals {
     let principal = |(name, _): (&str, _)| Some((name[PRINCIPAL_PREFIX.len()..].to_string(), table.get(name)?));
-    table.scan(PRINCIPAL_PREFIX, "").filter_map(principal).collect()
+    let principals: Principals = table.scan(PRINCIPAL_PREFIX, "").filter_map(principal).collect();
+    principals.with_revocations(super::revocations::of(table))
 }
 
 impl Metadata {

@@ -39,6 +39,7 @@ impl Walk {
             members: Default::default(),
             replication: rng.within(1..u64::from(nodes) + 1) as usize,
             partitions: 8 << rng.below(2),
+            follows_nodes: rng.chance(1, 3),
         };
         for node in 1..=nodes {
             let zone = if has_zones { ZONES[rng.below(5) as usize] } else { "" }.to_string();

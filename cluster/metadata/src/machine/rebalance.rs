@@ -124,8 +124,9 @@ impl Metadata {
         moves.iter().for_each(|(partition, to)| owners[usize::from(partition.0)] = *to);
         let mut nodes: BTreeMap<NodeId, PlannedNode> =
             self.members().into_keys().map(|node| (node, PlannedNode::default())).collect();
-        let after = preference_lists(&owners, placement.zones(), placement.replication());
-        for (partition, after) in placement.all().zip(after.chunks(placement.replication())) {
+        let replication = self.default_factor_with(self::nodes(&owners).len());
+        let after = preference_lists(&owners, placement.zones(), replication);
+        for (partition, after) in placement.all().zip(after.chunks(replication)) {
             let before = placement.replicas(partition);
             before.iter().for_each(|node| nodes.entry(*node).or_default().held += 1);
             before
@@ -405,7 +406,11 @@ mod tests {
                 (NodeId(node), member)
             };
             let members = (1..=nodes).map(member).collect();
-            Self(Metadata::found(&Founding { cluster: 7, members, replication, partitions }).unwrap(), 1)
+            Self(
+                Metadata::found(&Founding { cluster: 7, members, replication, partitions, follows_nodes: false })
+                    .unwrap(),
+                1,
+            )
         }
 
         fn apply(&mut self, command: Command) -> Result<u64, Rejection> {

@@ -20,6 +20,7 @@ pub struct Member {
     #[serde(default)]
     pub is_draining: bool,
     /// Its failure domain: `eu/a` is zone `a` of data centre `eu`. If empty, the node is its own zone.
+    /// `/10.0.0.1` is that of the nodes on one host.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub zone: String,
 }
@@ -35,6 +36,9 @@ pub struct Founding {
     pub replication: usize,
     /// The number of ring partitions. It cannot be changed later.
     pub partitions: u32,
+    /// Whether the operator has left `replication` unset; see [`Keyspace::follows_nodes`].
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub follows_nodes: bool,
 }
 
 /// The inputs from which [`stormglass_protocol::ring::Placement`] is computed.
@@ -63,6 +67,17 @@ pub enum Conflict {
     Linearizable,
 }
 
+/// What orders the writes of a last-write-wins keyspace that wait for a majority. Clocks order all others.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum WriteOrder {
+    /// A write first asks the replicas for their highest timestamp, so it supersedes every earlier one.
+    #[default]
+    Quorum,
+    /// The coordinator's clock. That saves a round trip, and loses writes if clocks differ.
+    Clock,
+}
+
 /// A keyspace and its defaults.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Keyspace {
@@ -80,13 +95,32 @@ pub struct Keyspace {
     /// The default read consistency level.
     #[serde(default = "quorum")]
     pub read: String,
+    /// See [`WriteOrder`].
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub order: WriteOrder,
+    /// Whether the replication factor was never set, and so rises with the nodes up to three.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub follows_nodes: bool,
 }
 
 impl Default for Keyspace {
     /// Three replicas, with quorum reads and writes.
     fn default() -> Self {
-        Self { id: 0, replication: 3, conflict: Conflict::Lww, write: quorum(), read: quorum() }
+        Self {
+            id: 0,
+            replication: 3,
+            conflict: Conflict::Lww,
+            write: quorum(),
+            read: quorum(),
+            order: WriteOrder::Quorum,
+            follows_nodes: false,
+        }
     }
+}
+
+/// A field that has its default is left out, because members of all builds must store the same bytes.
+pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 fn quorum() -> String {

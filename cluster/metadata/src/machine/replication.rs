@@ -73,6 +73,7 @@ impl Metadata {
         if self.is_resizing(keyspace.id) && self.targets().get(&keyspace.id) != Some(&replication) {
             self.give_up_moving()?;
         }
+        self.stop_following(name);
         self.set_target(keyspace.id, Some(replication).filter(|target| *target != keyspace.replication));
         if replication > plan.nodes.len() {
             self.set_balance(Balance { evenly: true, ..self.balance() })?;

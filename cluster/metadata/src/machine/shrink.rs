@@ -146,7 +146,14 @@ mod tests {
             )
         };
         let members = (1..=count).map(member).collect();
-        Metadata::found(&Founding { cluster: 1, members, replication: count.into(), partitions: 16 }).unwrap()
+        Metadata::found(&Founding {
+            cluster: 1,
+            members,
+            replication: count.into(),
+            partitions: 16,
+            follows_nodes: false,
+        })
+        .unwrap()
     }
 
     fn apply(metadata: &mut Metadata, command: &Command) -> Result<Done, Refused> {

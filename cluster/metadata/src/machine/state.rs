@@ -22,9 +22,11 @@ use stormglass_world::{Limit, NodeId};
 use super::check::check;
 use super::command::{Command, Proposal};
 use super::effects::{adds_data, affects_requests, places_records};
+use super::following::FOLLOWED_MAX;
+use super::host_zones;
 use super::keyspaces::Keyspaces;
 use super::outcome::{Done, Reason, Refused, StoredChange};
-use super::rebalance::{OWNERS, arrangement, weight_of};
+use super::rebalance::{OWNERS, arrangement};
 use super::records::{ExpectedSetting, Founding, Member, Plan, Setting};
 use super::stored_text;
 use super::succession::Cluster;
@@ -48,12 +50,6 @@ pub(super) const NAME_BYTES_MAX: usize = 255;
 
 /// The longest value of a setting, in bytes.
 pub(super) const VALUE_BYTES_MAX: usize = 64 << 10;
-
-fn check_address(address: &str) -> Result<(), Refused> {
-    let is_address =
-        address.rsplit_once(':').is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
-    if is_address { Ok(()) } else { Err(Refused::BadAddress(address.to_string())) }
-}
 
 /// A client's last result, kept to deduplicate retries.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -116,13 +112,21 @@ impl Metadata {
         let plan = Plan { epoch: 1, replication: founding.replication, partitions: founding.partitions, nodes };
         placement(&plan, Arrangement::default())?;
         let mut table = Table::default();
-        table.put("cluster".to_string(), &Cluster::new(founding.cluster));
-        for (node, member) in &founding.members {
+        let version = newest_supported(founding.members.values());
+        let can_follow = Feature::FollowingFactors.is_in(version) && founding.replication < FOLLOWED_MAX;
+        table.put("cluster".to_string(), &Cluster::new(founding.cluster, founding.follows_nodes && can_follow));
+        let mut members = founding.members.clone();
+        if Feature::HostZones.is_in(version) {
+            for (node, zone) in host_zones::of_all(&founding.members) {
+                members.entry(node).and_modify(|member| member.zone = zone);
+            }
+        }
+        for (node, member) in &members {
             table.put(format!("member/{node}"), member);
         }
         table.put("placement".to_string(), &plan);
-        record_version(&mut table, newest_supported(founding.members.values()));
-        super::zones::write_down(&mut table, &founding.members);
+        record_version(&mut table, version);
+        super::zones::write_down(&mut table, &members);
         Ok(Self::of(table))
     }
 
@@ -271,9 +275,11 @@ impl Metadata {
         let version = self.version();
         if let Ok(done) = &applied {
             probe_named(|| proposal.command.probe_name());
+            self.record_revocation(done, proposal.at_micros);
             let places_records = places_records(&proposal.command) && self.supports(Feature::TolerantRecords);
             if affects_requests(&proposal.command) || places_records {
                 self.refresh_caches();
+                self.follow_nodes();
                 self.follow_replication();
             }
             self.expire_abandoned();
@@ -315,8 +321,11 @@ impl Metadata {
         if adds_data(command) && self.supports(Feature::ResultCodes) && self.table.bytes() > BYTES_MAX {
             return Err(Refused::Full);
         }
+        if self.supports(Feature::DeletionProtection) {
+            self.check_unprotected(command)?;
+        }
         match command {
-            Command::AddNode { node, address } => self.add_node(*node, address),
+            Command::AddNode { node, address } => self.add_node(*node, address).inspect(|_| self.share_host(*node)),
             Command::AddNodeInZone { node, address, zone } => self.add_node_in_zone(*node, address, zone),
             Command::AddReplacement { node, of } => self.add_replacement(*node, *of),
             Command::SetZone { node, zone } => self.set_zone(*node, zone),
@@ -393,104 +402,6 @@ impl Metadata {
             Command::OpenGate { name } => self.open_gate(index, name),
             Command::Compare { .. } => Ok(Done::Compared),
         }
-    }
-
-    pub(super) fn member(&self, node: NodeId) -> Result<Member, Refused> {
-        self.table.get(&format!("member/{node}")).ok_or(Refused::NoSuchNode(node))
-    }
-
-    pub(super) fn add_node(&mut self, node: NodeId, address: &str) -> Result<Done, Refused> {
-        check_address(address)?;
-        for (known, member) in self.members() {
-            if known == node {
-                return Err(Refused::NodeExists(node, member.address));
-            }
-            if member.address == address {
-                return Err(Refused::AddressTaken(known, member.address));
-            }
-        }
-        let member = Member { address: address.to_string(), disk: 0, speaks: 0, ..Member::default() };
-        self.table.put(format!("member/{node}"), &member);
-        Ok(Done::Added(node, address.to_string()))
-    }
-
-    /// Changes a member's address, if it still is `instead_of`. A restore calls it outside the log.
-    #[doc(hidden)]
-    pub fn move_node(&mut self, node: NodeId, address: &str, instead_of: &str) -> Result<Done, Refused> {
-        check_address(address)?;
-        let member = self.member(node)?;
-        if member.address != instead_of {
-            return Err(Refused::OtherAddress(node));
-        }
-        // Members that swap addresses move one after the other. The leader refuses an address at which another member still runs.
-        let is_taken = |other: NodeId| other == node || !self.supports(Feature::AddressSwaps);
-        let mut members = self.members().into_iter();
-        if let Some((taken_by, _)) = members.find(|(other, member)| member.address == address && is_taken(*other)) {
-            return Err(Refused::AddressTaken(taken_by, address.to_string()));
-        }
-        self.table.put(format!("member/{node}"), &Member { address: address.to_string(), ..member });
-        Ok(Done::Moved(node, address.to_string()))
-    }
-
-    fn drain_node(&mut self, node: NodeId) -> Result<Done, Refused> {
-        let member = self.member(node)?;
-        if member.is_draining {
-            return Err(Refused::DrainsAlready(node));
-        }
-        let left = self.members().values().filter(|member| !member.is_draining).count() - 1;
-        let replication = self.members_needed();
-        if left < replication {
-            return Err(Refused::TooFewLeft { node, left, replication });
-        }
-        self.table.put(format!("member/{node}"), &Member { is_draining: true, ..member });
-        Ok(Done::Leaving(node))
-    }
-
-    fn resume_node(&mut self, node: NodeId) -> Result<Done, Refused> {
-        let member = self.member(node)?;
-        if !member.is_draining {
-            return Err(Refused::StaysAnyway(node));
-        }
-        self.table.put(format!("member/{node}"), &Member { is_draining: false, ..member });
-        Ok(Done::Stays(node))
-    }
-
-    fn remove_node(&mut self, node: NodeId) -> Result<Done, Refused> {
-        self.member(node)?;
-        let held = self.held(node)?;
-        if held > 0 {
-            return Err(Refused::HoldsPartitions(node, held));
-        }
-        self.table.remove(&format!("member/{node}"));
-        self.look_at_zones();
-        // A node that later reuses this id joins as a new member.
-        self.forget_disks(node);
-        self.table.remove(&weight_of(node));
-        self.abandon(node);
-        Ok(Done::Left(node))
-    }
-
-    /// How many partitions a node holds or is receiving, at the highest replication factor in use.
-    #[doc(hidden)]
-    pub fn held(&self, node: NodeId) -> Result<usize, PlacementError> {
-        let widest = |placement: Placement| {
-            let (keyspace, most) = self.distinct_factors(&placement).pop().unwrap_or((0, 1));
-            placement.of_keyspace(keyspace, most)
-        };
-        let placement = self.placement().map(widest).transpose()?;
-        let is_concerned = |placement: &Placement, partition| placement.concerned(partition).contains(&node);
-        let count = |placement: Placement| placement.all().filter(|held| is_concerned(&placement, *held)).count();
-        Ok(placement.map_or(0, count))
-    }
-
-    fn know_disk(&mut self, node: NodeId, disk: u64, instead_of: u64, speaks: u32) -> Result<Done, Refused> {
-        let member = self.member(node)?;
-        if member.disk != instead_of {
-            return Err(Refused::OtherDisk(node));
-        }
-        self.check_build(node, speaks)?;
-        self.table.put(format!("member/{node}"), &Member { disk, speaks, ..member });
-        Ok(if instead_of == 0 { Done::Met(node) } else { Done::NewDisk(node) })
     }
 
     fn place(&mut self, after_epoch: u64, nodes: &[NodeId], replication: usize) -> Result<Done, Refused> {

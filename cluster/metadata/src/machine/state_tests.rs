@@ -13,7 +13,13 @@ fn founding(nodes: u16) -> Founding {
         let address = format!("10.0.0.{number}:7101");
         (NodeId(number), Member { address, disk: u64::from(number), speaks: 1, ..Member::default() })
     };
-    Founding { cluster: 7, members: (1..=nodes).map(member).collect(), replication: 3, partitions: 16 }
+    Founding {
+        cluster: 7,
+        members: (1..=nodes).map(member).collect(),
+        replication: 3,
+        partitions: 16,
+        follows_nodes: false,
+    }
 }
 
 /// Metadata and its last log index.
@@ -55,7 +61,7 @@ fn place(after_epoch: u64, nodes: &[u16], replication: usize) -> Command {
 }
 
 fn keyspace(replication: usize, conflict: Conflict, write: &str) -> Keyspace {
-    Keyspace { id: 0, replication, conflict, write: write.to_string(), read: "quorum".to_string() }
+    Keyspace { id: 0, replication, conflict, write: write.to_string(), ..Keyspace::default() }
 }
 
 fn create(name: &str, keyspace: Keyspace) -> Command {

@@ -164,6 +164,8 @@ pub(super) fn refused(refused: &Refused) -> String {
         Refused::OtherRules { asked, rules } => {
             format!("the rules of version {rules} hold, and those of {asked} cannot follow them here")
         }
+        Refused::NoClockOrder => "the keyspace cannot order its writes by clocks".into(),
+        Refused::Protected(table) => format!("table `{table}` has deletion protection"),
     }
 }
 

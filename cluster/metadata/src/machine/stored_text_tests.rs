@@ -29,6 +29,8 @@ fn assert_covers_every_variant<T: Serialize + DeserializeOwned>(cases: &[(T, &st
 
 fn rejections() -> Vec<(Refused, &'static str)> {
     vec![
+        (Refused::NoClockOrder, "the keyspace cannot order its writes by clocks"),
+        (Refused::Protected("a".into()), "table `a` has deletion protection"),
         (Refused::NoSuchNode(NodeId(1)), "n1 is not a member: see `stormglass cluster status`"),
         (Refused::NodeExists(NodeId(1), "b".into()), "n1 is a member already, at b"),
         (Refused::AddressTaken(NodeId(1), "b".into()), "b is the address of n1: every node needs its own"),

@@ -6,7 +6,7 @@ use stormglass_protocol::Feature;
 use stormglass_protocol::wire::LogPosition;
 
 use super::outcome::{Done, StoredChange};
-use super::records::Plan;
+use super::records::{Plan, is_default};
 use super::state::Metadata;
 
 /// Keyspace ids skipped when a cluster is recovered from one node's state.
@@ -31,6 +31,9 @@ pub(super) struct Cluster {
     /// The highest keyspace id assigned.
     #[serde(default)]
     pub(super) keyspaces: u32,
+    /// Whether the default replication factor was never set.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(super) follows_nodes: bool,
 }
 
 fn is_none(cluster: &u64) -> bool {
@@ -38,8 +41,8 @@ fn is_none(cluster: &u64) -> bool {
 }
 
 impl Cluster {
-    pub(super) fn new(id: u64) -> Self {
-        Self { id, ..Self::default() }
+    pub(super) fn new(id: u64, follows_nodes: bool) -> Self {
+        Self { id, follows_nodes, ..Self::default() }
     }
 }
 

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_model::documents::IndexDefinition;
 use stormglass_model::tables::{KeyAttribute, index_name};
 
+use super::command::Command;
 use super::kinds::Index;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace};
@@ -41,7 +42,7 @@ pub struct TableDefinition {
     pub key: Vec<KeyAttribute>,
     /// The attributes of each secondary index.
     pub indexes: Vec<Vec<KeyAttribute>>,
-    /// What only the front end reads.
+    /// What only the front end reads, except for its member `is_protected`.
     pub description: String,
 }
 
@@ -57,6 +58,12 @@ impl TableDefinition {
     /// Whether this is the name of an archive.
     pub fn is_archive(name: &str) -> bool {
         name.contains(ARCHIVE_MARK)
+    }
+
+    /// Whether it has DynamoDB's deletion protection.
+    pub fn is_protected(&self) -> bool {
+        serde_json::from_str::<serde_json::Value>(&self.description)
+            .is_ok_and(|members| members["is_protected"] == true)
     }
 
     fn check(&self) -> Result<(), Refused> {
@@ -75,6 +82,19 @@ impl TableDefinition {
 }
 
 impl Metadata {
+    /// Refuses a command that would erase a table with deletion protection.
+    #[doc(hidden)]
+    pub fn check_unprotected(&self, command: &Command) -> Result<(), Refused> {
+        let (Command::DropKeyspace { name }
+        | Command::ArchiveTable { name, .. }
+        | Command::Truncate { keyspace: name }) = command
+        else {
+            return Ok(());
+        };
+        let is_protected = self.keyspaces().table(name).is_some_and(|table| table.is_protected());
+        if is_protected { Err(Refused::Protected(name.clone())) } else { Ok(()) }
+    }
+
     /// Creates a table, or replaces its definition. `replication` applies to a new one, and defaults to the cluster's.
     pub(super) fn define_table(
         &mut self,
@@ -86,8 +106,10 @@ impl Metadata {
         table.check()?;
         let done = match self.keyspaces().table(name).cloned() {
             _ if table.id == 0 => {
+                let follows_nodes = replication.is_none();
                 let replication = replication.or(self.plan().map(|plan| plan.replication)).unwrap_or(1);
-                let keyspace = Keyspace { replication, conflict: Conflict::Linearizable, ..Keyspace::default() };
+                let conflict = Conflict::Linearizable;
+                let keyspace = Keyspace { replication, conflict, follows_nodes, ..Keyspace::default() };
                 let done = self.create_keyspace_of_model(index, name, &keyspace, TABLE_MODEL)?;
                 self.refresh_caches();
                 done
@@ -152,7 +174,9 @@ mod tests {
     #[test]
     fn a_definition_is_replaced_only_by_its_reader_and_keeps_the_indexes_that_it_still_has() {
         let members = [(NodeId(1), Member { address: "h:1".into(), speaks: 4, ..Member::default() })].into();
-        let mut metadata = Metadata::found(&Founding { cluster: 7, members, replication: 1, partitions: 4 }).unwrap();
+        let mut metadata =
+            Metadata::found(&Founding { cluster: 7, members, replication: 1, partitions: 4, follows_nodes: false })
+                .unwrap();
         let mut define = |index, id, indexes: &[&str]| {
             let indexes = indexes.iter().map(|name| key(name)).collect();
             let table = TableDefinition { id, key: key("id"), indexes, description: String::new() };
@@ -173,7 +197,9 @@ mod tests {
     #[test]
     fn an_archive_keeps_the_feed_of_its_table_until_it_is_dropped() {
         let members = [(NodeId(1), Member { address: "h:1".into(), speaks: 5, ..Member::default() })].into();
-        let mut metadata = Metadata::found(&Founding { cluster: 7, members, replication: 1, partitions: 4 }).unwrap();
+        let mut metadata =
+            Metadata::found(&Founding { cluster: 7, members, replication: 1, partitions: 4, follows_nodes: false })
+                .unwrap();
         let mut apply = |index, command: Command| {
             metadata.change(index, &command)?;
             metadata.refresh_caches();

@@ -5,7 +5,8 @@
 //!   2   161a69c; the leader upgrades to it automatically
 //!   3   ec931bdf
 //!   4   ccebf750
-//!   5   this build
+//!   5   d0f6c74d
+//!   6   this build
 //! ```
 //!
 //! From 3 on, the version is set at bootstrap, or by an operator once every member supports it.
@@ -23,13 +24,13 @@ use super::stored_text;
 use super::table::Table;
 
 /// The newest cluster version of this build.
-pub const CLUSTER_VERSION: u32 = 5;
+pub const CLUSTER_VERSION: u32 = 6;
 
 /// The cluster version that every build supports.
 const BASE_VERSION: u32 = 2;
 
 /// Each later cluster version, with the lowest protocol version of a build that supports it.
-const PROTOCOL_VERSIONS: [(u32, u32); 3] = [(3, 5), (4, 6), (5, 7)];
+const PROTOCOL_VERSIONS: [(u32, u32); 4] = [(3, 5), (4, 6), (5, 7), (6, 8)];
 
 /// The document that makes older builds refuse to open the metadata. Their clients do not read it.
 pub(super) const FORMAT: &str = "format";
@@ -102,7 +103,11 @@ impl Metadata {
         if !(may_skip || version == self.version() + 1) || version > newest_supported(self.members().values()) {
             return Err(Refused::OtherRules { asked: version, rules: self.version() });
         }
+        let had_revocations = self.supports(Feature::Revocations);
         record_version(&mut self.table, version);
+        if !had_revocations {
+            self.revoke_from_history();
+        }
         if Feature::Handover.is_in(version) {
             self.next_epoch();
         }

@@ -58,6 +58,8 @@ impl Metadata {
         check_zone(zone)?;
         self.add_node(node, address)?;
         self.put_zone(node, zone)?;
+        self.refresh_caches();
+        self.share_host(node);
         Ok(Done::AddedInZone(node, address.to_string(), zone.to_string()))
     }
 
@@ -108,7 +110,17 @@ mod tests {
                 (NodeId(node), Member { address, disk: 1, speaks: 2, zone: zone.to_string(), ..Member::default() })
             };
             let members = (1..).zip(zones).map(member).collect();
-            Self(Metadata::found(&Founding { cluster: 7, members, replication: 2, partitions: 32 }).unwrap(), 1)
+            Self(
+                Metadata::found(&Founding {
+                    cluster: 7,
+                    members,
+                    replication: 2,
+                    partitions: 32,
+                    follows_nodes: false,
+                })
+                .unwrap(),
+                1,
+            )
         }
 
         fn apply(&mut self, command: Command) -> Result<u64, String> {

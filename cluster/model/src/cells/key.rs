@@ -110,6 +110,16 @@ impl Scopes {
         }
     }
 
+    /// The first key after this one and after all that it deletes, if it is a delete marker.
+    pub fn end_of_covered(self, key: &[u8]) -> Bytes {
+        match self.place(key) {
+            Some(Place::Row) => behind(&key[..self.row]).into(),
+            Some(Place::Family) => behind(&key[..self.family]).into(),
+            Some(Place::Column) => behind(&key[..self.column]).into(),
+            Some(Place::Cell(_)) | None => [key, &[0]].concat().into(),
+        }
+    }
+
     /// The name of the family.
     pub(crate) fn family_name(self, key: &[u8]) -> &str {
         let name = key.get(self.row..self.family.saturating_sub(1)).unwrap_or_default();

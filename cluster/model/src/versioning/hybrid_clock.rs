@@ -1,19 +1,25 @@
 //! A node's hybrid logical clock (HLC). It tracks the wall clock and always exceeds the versions that a write must supersede.
 //!
 //! ```text
-//!   new stamp = the highest of   wall clock │ last own stamp + 1 │ the key's known version + 1 │ the client's token + 1
+//!   new stamp = the first of its series from the highest of   wall clock │ last own stamp + 1 │ floor + 1
 //!               rejected if that is more than max_clock_offset ahead of the wall clock
 //! ```
 //!
-//! The clock does not advance on unrelated traffic and rejects versions from the far future, so one fast clock cannot drag the whole
-//! cluster forward. When more than 4,096 stamps fall into one microsecond, the
-//! counter carries into the time.
+//! The clock rejects versions from the far future, so one fast clock cannot drag the whole cluster forward. A counter that overflows
+//! carries into the time.
+//!
+//! A stamp is never issued twice, although the clock forgets its last one in a restart and in [`HybridClock::forget_future`]. The low
+//! bits of the counter are the number of a *series*, and each of those events begins the next series.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_world::{NodeId, WallTime};
 
 use super::Stamp;
+
+/// The numbers of series repeat after this many. That leaves four stamps in each microsecond.
+const SERIES: u64 = 1 << 10;
 
 /// The next stamp would be too far ahead of this node's clock. Nothing was changed; wait, or synchronize the clocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -35,13 +41,29 @@ pub struct HybridClock {
     max_offset: Duration,
     /// Hybrid time of the newest stamp made.
     last: u64,
+    /// The current series, and the later ones that no other process of this node will use.
+    series: Range<u64>,
 }
 
 impl HybridClock {
-    /// Creates the clock of `node`. It is not persisted: if the wall clock steps back across a restart, a stamp may be reused for a key of
-    /// which this node holds no replica. Replicas break such ties by the row bytes.
-    pub fn new(node: NodeId, max_offset: Duration) -> Self {
-        Self { node, max_offset, last: 0 }
+    /// Creates the clock of `node`, which may use these `series`. The caller has recorded durably that they are taken.
+    ///
+    /// # Panics
+    ///
+    /// `series` is empty.
+    pub fn new(node: NodeId, max_offset: Duration, series: Range<u64>) -> Self {
+        assert!(!series.is_empty(), "a clock needs a series");
+        Self { node, max_offset, last: 0, series }
+    }
+
+    /// The current series and the spare ones.
+    pub fn series(&self) -> Range<u64> {
+        self.series.clone()
+    }
+
+    /// Adds the series up to `end`, which the caller has recorded durably.
+    pub fn extend_series(&mut self, end: u64) {
+        self.series.end = self.series.end.max(end);
     }
 
     /// A stamp above the wall clock, above every earlier one of this node, and above `floor`.
@@ -51,7 +73,8 @@ impl HybridClock {
     /// When that would be too far ahead of the wall clock.
     pub fn next(&mut self, wall: WallTime, floor: Option<Stamp>) -> Result<Stamp, TooFarAhead> {
         let exceed = self.last.max(floor.map_or(0, |stamp| stamp.time));
-        let time = Stamp::time_of_wall(wall.micros).max(exceed.saturating_add(1));
+        let least = Stamp::time_of_wall(wall.micros).max(exceed.saturating_add(1));
+        let time = least.saturating_add(self.series.start.wrapping_sub(least) % SERIES);
         let stamp = Stamp { time, node: self.node };
         if Self::too_far_ahead(stamp, wall, self.max_offset) {
             let floor = Stamp { time: exceed, node: floor.map_or(self.node, |stamp| stamp.node) };
@@ -63,10 +86,11 @@ impl HybridClock {
     }
 
     /// Forgets earlier stamps that are too far ahead of `wall`. They would block every write of this node, although its clock has been
-    /// corrected since.
-    #[doc(hidden)]
+    /// corrected since. Without a spare series they stay.
     pub fn forget_future(&mut self, wall: WallTime) {
-        if Self::too_far_ahead(Stamp { time: self.last, node: self.node }, wall, self.max_offset) {
+        let last = Stamp { time: self.last, node: self.node };
+        if Self::too_far_ahead(last, wall, self.max_offset) && self.series.start + 1 < self.series.end {
+            self.series.start += 1;
             self.last = 0;
         }
     }
@@ -88,7 +112,7 @@ mod tests {
     }
 
     fn clock() -> HybridClock {
-        HybridClock::new(NodeId(1), Duration::from_micros(5_000))
+        HybridClock::new(NodeId(1), Duration::from_micros(5_000), 0..2)
     }
 
     #[test]
@@ -125,10 +149,33 @@ mod tests {
     }
 
     #[test]
+    fn the_same_floor_gives_another_stamp_after_a_restart() {
+        let floor = Some(Stamp { time: Stamp::time_of_wall(5_000), node: NodeId(2) });
+        let mut restarted = HybridClock::new(NodeId(1), Duration::from_micros(5_000), 2..4);
+        assert_ne!(clock().next(wall(1_000), floor), restarted.next(wall(1_000), floor));
+    }
+
+    #[test]
+    fn the_future_is_forgotten_only_for_a_new_series() {
+        let mut clock = clock();
+        let mut issued = Vec::new();
+        for _ in 0..2 {
+            issued.push(clock.next(wall(1_000), None).unwrap());
+            clock.next(wall(1_000_000), None).unwrap();
+            clock.forget_future(wall(1_000));
+        }
+        assert_ne!(issued[0], issued[1]);
+        assert!(clock.next(wall(1_000), None).is_err());
+        clock.extend_series(3);
+        clock.forget_future(wall(1_000));
+        assert!(!issued.contains(&clock.next(wall(1_000), None).unwrap()));
+    }
+
+    #[test]
     fn the_counter_carries_into_the_time_rather_than_wrapping() {
         let mut clock = clock();
         let mut last = clock.next(wall(1), None).unwrap();
-        for _ in 0..5_000 {
+        for _ in 0..5 {
             let next = clock.next(wall(1), None).unwrap();
             assert!(next > last);
             last = next;

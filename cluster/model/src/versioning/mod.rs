@@ -12,8 +12,8 @@
 //!
 //! In a `siblings` keyspace, a row holds all concurrent values ([`siblings`]).
 //!
-//! Last-write-wins does not detect concurrent writes (one is silently lost) and does not tolerate clock skew (a later write from a slow
-//! clock loses to an earlier write from a fast one). Scenarios demonstrate both.
+//! Last-write-wins does not detect concurrent writes: one is silently lost. A write at a majority exceeds every earlier one
+//! ([`StampBound`]). Below that, a later write from a slow clock loses to an earlier write from a fast one.
 
 mod clock_watch;
 mod context;
@@ -32,6 +32,7 @@ mod register;
 mod row;
 mod siblings;
 mod stamp;
+mod stamp_bound;
 
 pub use clock_watch::{ClockWatch, Standing};
 pub use context::{context_of_key, is_context_of_other_key};
@@ -49,6 +50,7 @@ pub use row::ReadRow;
 pub use row::{MalformedRow, Row};
 pub use siblings::{Actor, Siblings, VALUE_BYTES_MAX as SIBLING_BYTES_MAX, VersionVector};
 pub use stamp::{NotAStamp, Stamp};
+pub use stamp_bound::{CeilingNeed, StampBound};
 
 /// The encoding of a message, in [transient](stormglass_world::transient) memory.
 #[doc(hidden)]

@@ -83,7 +83,7 @@ pub(super) fn restore_incomplete<'a>(
     Box::pin(async move {
         let mut metadata = None;
         let rows = parts::restore_with(world.disk(), backups, number, directory, async |number| {
-            metadata = restore_metadata(&world, &backups.join(FOLDER), number, &directory.join(FOLDER)).await?;
+            metadata = restore_metadata(&world, backups, number, &directory.join(FOLDER)).await?;
             Ok(())
         });
         let rows = rows.await?;
@@ -195,6 +195,9 @@ async fn restore_metadata(
     number: u32,
     directory: &Path,
 ) -> Result<Option<parts::Backup>, Error> {
+    // With `--allow-incomplete`, the manifest may be unreadable.
+    let id = Manifest::load(world.disk(), backups, number).await.ok().flatten().map_or(0, |manifest| manifest.id);
+    let backups = &backups.join(FOLDER);
     // Verify before creating anything: creating a directory cannot be undone.
     let found = match parts::verify(world.disk(), backups, Some(number)).await {
         Ok(found) => found,
@@ -202,6 +205,6 @@ async fn restore_metadata(
     };
     parts::restore(world.disk(), backups, Some(number), directory).await?;
     probe("backup: restored metadata is marked");
-    mark_restored(world.clone(), directory).await?;
+    mark_restored(world.clone(), directory, id, found.created_micros).await?;
     Ok(Some(found))
 }

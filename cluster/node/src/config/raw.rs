@@ -15,7 +15,7 @@ use super::security::{self, RawSecurity};
 /// The prefix of the environment variables that override keys.
 pub const VARIABLE_PREFIX: &str = "STORMGLASS_SERVE_";
 
-const KEYS: [&str; 29] = [
+const KEYS: [&str; 30] = [
     "node",
     "data",
     "cluster",
@@ -44,11 +44,12 @@ const KEYS: [&str; 29] = [
     "end_with_input",
     "json",
     "log_level",
+    "insecure",
     "security",
 ];
 
 /// The keys whose variables hold YAML. The others hold plain text.
-const STRUCTURED: [&str; 5] = ["nodes", "http_origins", "end_with_input", "json", "admin_certificates"];
+const STRUCTURED: [&str; 6] = ["nodes", "http_origins", "end_with_input", "json", "insecure", "admin_certificates"];
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -86,6 +87,7 @@ pub(super) struct RawConfig {
     pub(super) end_with_input: Option<bool>,
     pub(super) json: Option<bool>,
     pub(super) log_level: Option<String>,
+    pub(super) insecure: Option<bool>,
     /// An empty section must not leave a node open.
     #[serde(default, deserialize_with = "even_if_empty")]
     pub(super) security: Option<RawSecurity>,
@@ -118,7 +120,7 @@ impl RawConfig {
         crate::text::check_yaml(&text)?;
         let other: Self = serde_yaml::from_str(&text).map_err(|error| crate::text::yaml_fault(&text, &error).1)?;
         overlay!(self, other, node data cluster listen advertise nodes replication partitions durability wal_segment_bytes);
-        overlay!(self, other, backup_interval backup_keep backup_store);
+        overlay!(self, other, backup_interval backup_keep backup_store insecure);
         overlay!(self, other, memory_bytes memory_limit memtable_bytes compaction max_clock_offset request_timeout);
         overlay!(self, other, http http_origins dynamodb dynamodb_key backups hints end_with_input json log_level);
         if let Some(other) = other.security {

@@ -68,7 +68,8 @@ impl NodeContext {
         let Origin { credential, address, .. } = origin;
         let Some(security) = self.access.security.get() else { return Ok(Caller::NODE) };
         let stored = || Some((self.confirmed_principals()?, self.coordinator.load().replica().guarded_time()));
-        let caller = security.policy.authenticate(credential, stored).map(|caller| caller.at(*address));
+        let latest = || self.group.as_ref().map(|group| group.principals()).unwrap_or_default();
+        let caller = security.policy.authenticate(credential, stored, latest).map(|caller| caller.at(*address));
         caller.inspect_err(|failure| self.access.deny((credential.to_string(), *address), (action, ""), failure))
     }
 

@@ -16,7 +16,7 @@ pub(crate) use crate::api::Access;
 use crate::cells::Former;
 use crate::coordinator::Coordinator;
 use crate::data_model::{DataModel, Provisional, Rules};
-use crate::metadata::{Conflict, Keyspaces, Kind, is_internal, partitioner_of};
+use crate::metadata::{Conflict, Keyspaces, Kind, WriteOrder, is_internal, partitioner_of};
 use crate::outcome::{Error, ErrorCode, Level};
 use crate::ring::{DATA_KEYSPACE, Placement, has_partitioner};
 
@@ -50,6 +50,7 @@ pub(crate) struct Target {
     pub(crate) coordinator: Arc<Coordinator>,
     pub(crate) level: Level,
     pub(crate) conflict: Conflict,
+    pub(crate) order: WriteOrder,
     /// Empty for the default keyspace.
     pub(crate) keyspace: Arc<str>,
     /// The remaining timeout.
@@ -183,7 +184,8 @@ impl NodeContext {
             let conflict = Conflict::Lww;
             let keyspace = Arc::default();
             let timeout = route.timeout;
-            return Ok(Target { coordinator, level, conflict, keyspace, timeout, waited, model: None });
+            let order = WriteOrder::default();
+            return Ok(Target { coordinator, level, conflict, order, keyspace, timeout, waited, model: None });
         }
         let target = Box::pin(self.resolve_named(route, level)).await?;
         Ok(Target { waited: target.waited + waited, ..target })
@@ -218,6 +220,7 @@ impl NodeContext {
             coordinator,
             level,
             conflict,
+            order: keyspace.order,
             keyspace: route.keyspace.into(),
             timeout,
             waited,

@@ -1,5 +1,5 @@
-//! Checks this node's clock before it issues a stamp. Quorum consistency depends on it, so a quorum write waits until a majority has
-//! confirmed the clock. Every reply carries a clock sample; the node sends probes only when its samples are stale or disagree.
+//! Checks this node's clock before it issues a stamp. A stamp from the future would block its key, so a quorum write waits until a
+//! majority has confirmed the clock. Every reply carries a clock sample; the node sends probes only when its samples are stale or disagree.
 //!
 //! ```text
 //!   agrees with the majority      the write proceeds       unknown: no recent samples, or the wall clock has jumped
@@ -192,7 +192,7 @@ impl Coordinator {
 
     fn unheard(&self) -> Error {
         let reason = format!(
-            "too few nodes respond to verify the clock of {}, so the write might not be the newest; try again, \
+            "too few nodes respond to verify the clock of {}, so the write could get a timestamp from the future; try again, \
              lower the consistency level, or use another node",
             self.node
         );

@@ -70,7 +70,7 @@ impl Coordinator {
     }
 
     /// Whether the own replica alone is a quorum for a valid request, in every respect.
-    fn is_sole_replica(&self, key: &[u8], level: Level) -> bool {
+    pub(super) fn is_sole_replica(&self, key: &[u8], level: Level) -> bool {
         let placement = &self.placement;
         if placement.replication() > 1 || placement.is_moving() || !placement.new_disks().is_empty() {
             return false;

@@ -141,14 +141,14 @@ impl Coordinator {
                 return Err(operation.on_newer_epoch(reply.newer_epoch));
             }
             let answer = write_answer(reply, stamp);
-            let answer = if write.merges { answer } else { self.judge_lost(answer, clocks_differ) };
+            let answer = if write.is_ordered_by_clock { self.judge_lost(answer, clocks_differ) } else { answer };
             if let Some(decision) = operation.on_answer(from, answer, self.micros_since(started)) {
                 return decision;
             }
         }
     }
 
-    /// A superseded write normally counts as stored. Under clock skew (the replica's clock differs from ours, or its version is in our
+    /// A superseded write that is ordered by its clock normally counts as stored. Under clock skew (the replica's clock differs from ours, or its version is in our
     /// future) it counts as refused: the winning version may really be older, and the write would be silently lost.
     fn judge_lost(&self, answer: WriteAnswer, clocks_differ: bool) -> WriteAnswer {
         match answer.said {

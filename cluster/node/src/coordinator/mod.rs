@@ -2,7 +2,7 @@
 //! outcome to the client.
 //!
 //! ```text
-//!   put   stamp ──▶ ReplicaPut to all N ──▶ W stored ─────────────────────────────▶ ok
+//!   put   highest stamp of W ──▶ stamp above it ──▶ ReplicaPut to all N ──▶ W stored ─────────────▶ ok
 //!   get   ReplicaGet to R, then to the rest ──▶ R answered ──▶ newest ──▶ written back, if need be ──▶ value
 //! ```
 //!
@@ -13,6 +13,7 @@ mod agendas;
 mod allowance;
 mod availability;
 mod batches;
+mod bound_questions;
 mod caspaxos;
 mod clocks;
 mod congestion;
@@ -34,21 +35,21 @@ pub(crate) mod quorum;
 mod read;
 mod scan;
 mod scan_quorum;
+mod series;
 mod siblings;
+mod stamping;
 mod unpublished;
 pub(crate) mod vote_failures;
 mod votes;
 mod write;
 
 use std::borrow::Cow;
-use std::future::poll_fn;
-use std::pin::pin;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_world::{AnyClusterWorld, Clock, Instant, WallTime, World};
+use stormglass_world::{AnyClusterWorld, Clock, Instant, World};
 
 use crate::data_model::DataModel;
 use crate::flow::Flow;
@@ -63,7 +64,7 @@ use crate::replica::{Origin, Replica};
 use crate::ring::{Partitioner, Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges, RequestNumbers};
 use crate::swim::DownNodes;
-use crate::versioning::{ClockWatch, Expires, HybridClock, ReadRow, Row, Stamp};
+use crate::versioning::{ClockWatch, HybridClock, ReadRow, Stamp};
 use crate::wire::ReplicaPut;
 use crate::world::NodeId;
 pub(crate) use agendas::AgendaPage;
@@ -80,14 +81,13 @@ use outbox::Outbox;
 use quorum::Counted;
 pub(crate) use quorum::wanted;
 pub(crate) use read::ReadOperation;
-pub(crate) use scan::{Listed, Listing, RegisterRead, Registers, ScanOrder};
+pub(crate) use scan::{Listed, Listing, RegisterRead, Registers, ScanOrder, Versioned};
 pub(crate) use scan_quorum::Through;
+pub(crate) use series::{forget_series, reserve_series};
 pub(crate) use siblings::NotBegun;
+pub(crate) use stamping::{NotStamped, UnstampedWrite};
 pub(crate) use unpublished::{Backlog, Shard, ShardLimits};
 pub(crate) use write::join;
-
-/// How long a write waits for the local read of its key's version.
-const LOCAL_READ_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Some of a key's replicas. The usual numbers need no allocation.
 pub(crate) type Nodes = smallvec::SmallVec<NodeId, 8>;
@@ -123,8 +123,8 @@ pub(crate) struct NewWrite {
     level: Level,
     started: Instant,
     timeout: Duration,
-    /// Whether replicas merge it with their row, so that it cannot be superseded.
-    merges: bool,
+    /// Whether an earlier write can supersede it, because its stamp is only that of a clock.
+    is_ordered_by_clock: bool,
 }
 
 /// A page of a cluster scan.
@@ -145,6 +145,7 @@ pub(crate) struct Coordinator {
     replica: Replica,
     exchanges: Exchanges,
     outbox: Arc<Outbox>,
+    questions: Arc<bound_questions::BoundQuestions>,
     read_latencies: Arc<hedging::ReadLatencies>,
     clock: Arc<Mutex<HybridClock>>,
     watch: Arc<Mutex<ClockWatch>>,
@@ -172,15 +173,17 @@ impl Coordinator {
         placement: Arc<Placement>,
         replica: Replica,
         max_clock_offset: Duration,
+        series: Range<u64>,
         metrics: Arc<Metrics>,
     ) -> Self {
         let exchanges = Exchanges::new(world.rng("exchange numbers").next_u64());
-        let clock = Arc::new(Mutex::new(HybridClock::new(node, max_clock_offset)));
+        let clock = Arc::new(Mutex::new(HybridClock::new(node, max_clock_offset, series)));
         let watch = ClockWatch::new(placement.members().len().saturating_sub(1), max_clock_offset);
         let watch = Arc::new(Mutex::new(watch));
         let request_numbers = Arc::new(RequestNumbers::of_coordinator(crate::rpc::new_origin(&world)));
         Self {
             outbox: Outbox::new(node, replica.clone(), exchanges.clone()),
+            questions: Arc::default(),
             read_latencies: Arc::default(),
             world,
             node,
@@ -218,6 +221,7 @@ impl Coordinator {
             next.leaderships = Arc::default();
         }
         next.outbox = Outbox::new(self.node, next.replica.clone(), self.exchanges.clone());
+        next.questions = Arc::default();
         next.placement = placement;
         next
     }
@@ -232,7 +236,7 @@ impl Coordinator {
         let placement = Arc::new(self.placement.of_keyspace(keyspace, replication)?.partitioned_by(partitioner));
         let replica = self.replica.placed_by(placement.clone()).with_model(model);
         let outbox = Outbox::new(self.node, replica.clone(), self.exchanges.clone());
-        Ok(Self { replica, placement, outbox, ..self.clone() })
+        Ok(Self { replica, placement, outbox, questions: Arc::default(), ..self.clone() })
     }
 
     pub(crate) fn world(&self) -> &AnyClusterWorld {
@@ -265,42 +269,6 @@ impl Coordinator {
 
     pub(crate) fn exchanges(&self) -> &Exchanges {
         &self.exchanges
-    }
-
-    /// Validates and stamps a write (`None` deletes). Nothing is stored yet.
-    pub(crate) async fn begin_write(
-        &self,
-        key: Bytes,
-        (value, expires): (Option<Bytes>, Expires),
-        level: Level,
-        timeout: Duration,
-        token: Option<Stamp>,
-    ) -> Result<NewWrite, Error> {
-        if let Some(value) = &value {
-            limits::check_value(value)?;
-        }
-        self.replica.model().check_key(&key, value.is_some())?;
-        let started = self.world.clock().now();
-        let (replicas, required) = self.replicas(&key, level)?;
-        let is_sole_replica = self.placement.replication() == 1 && *replicas == [self.node];
-        if self.needs_known_clock(&replicas, required) {
-            self.know_clock(started + timeout).await?;
-        } else {
-            self.settle_recent_jump(started + timeout).await;
-            self.check_clock().or_else(|failure| if is_sole_replica { Ok(()) } else { Err(failure) })?;
-        }
-        let mut known = self.known_version(&key, &replicas).await;
-        if self.replica.model().has_covering_tombstones() {
-            known = known.max(Box::pin(self.known_deletion(&key, &replicas)).await);
-        }
-        // A sole replica writes despite skew, but avoids the future if the key's version allows it.
-        let floor = known.max(token);
-        let corrected = (is_sole_replica && self.is_out_of_step())
-            .then(|| self.stamp_at(|| self.time_not_ahead(), floor).ok())
-            .flatten();
-        let stamp = corrected.map_or_else(|| self.stamp(floor), Ok)?;
-        let row = Row { stamp, value }.encode_expiring(expires);
-        Ok(NewWrite { key, row, stamp, level, started, timeout, merges: false })
     }
 
     /// Stores a write at its consistency level and returns its version. Pass the second result, if any, to
@@ -353,57 +321,6 @@ impl Coordinator {
         let partition = self.placement.partition_of(key);
         let counted = Counted::of(&self.placement, partition, level, self.node)?;
         Ok((self.placement.concerned(partition), required, counted))
-    }
-
-    /// The local version of the key, which a new stamp must exceed. Also `None` if the local read fails or stalls, since the other
-    /// replicas may still accept the write.
-    async fn known_version(&self, key: &[u8], replicas: &[NodeId]) -> Option<Stamp> {
-        if !replicas.contains(&self.node) {
-            return None;
-        }
-        self.without_stalling(self.replica.stamp_of(key)).await?.ok()?
-    }
-
-    /// Runs a read of the own replica; `None` if the disk stalls. It needs no timer if the read is cached.
-    async fn without_stalling<T>(&self, read: impl Future<Output = T>) -> Option<T> {
-        let mut read = pin!(read);
-        if let Poll::Ready(found) = poll_fn(|context| Poll::Ready(read.as_mut().poll(context))).await {
-            return Some(found);
-        }
-        let clock = self.world.clock();
-        tokio::select! {
-            biased;
-            found = read => Some(found),
-            () = clock.sleep_until(clock.now() + LOCAL_READ_TIMEOUT) => None,
-        }
-    }
-
-    /// The lower bound for a new stamp if one tombstone can cover many keys. It must exceed the local tombstones that cover the key. A new
-    /// tombstone has its own key, so it must also exceed every row stored here.
-    async fn known_deletion(&self, key: &[u8], replicas: &[NodeId]) -> Option<Stamp> {
-        if !replicas.contains(&self.node) {
-            return None;
-        }
-        let clock = self.world.clock();
-        let deletion = tokio::select! {
-            biased;
-            known = self.replica.deletion_above(key) => known.unwrap_or_default(),
-            // The local disk may be stalled while the other replicas could accept the write.
-            () = clock.sleep_until(clock.now() + LOCAL_READ_TIMEOUT) => None,
-        };
-        deletion.max(Some(self.replica.newest_write()))
-    }
-
-    /// Issues a stamp for a new write. The caller must have checked that the clock can be trusted.
-    fn stamp(&self, floor: Option<Stamp>) -> Result<Stamp, Error> {
-        self.stamp_at(|| self.replica.guarded_time(), floor)
-    }
-
-    fn stamp_at(&self, time: impl FnOnce() -> WallTime, floor: Option<Stamp>) -> Result<Stamp, Error> {
-        let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
-        let wall = time();
-        clock.forget_future(wall);
-        clock.next(wall, floor).map_err(|error| Error::not_applied(ErrorCode::Unavailable, error.to_string()))
     }
 
     /// Sends `request` to every node in `to`; the replies arrive in `exchange`. The local replica is served concurrently.

@@ -278,12 +278,18 @@ impl Outbox {
         }
     }
 
-    async fn flush(self: Arc<Self>) {
-        let world = self.replica.world();
+    /// Lets the writes that are about to start share the next frame.
+    pub(super) async fn gather(&self) {
         if self.exchanges.open_count() >= BUSY_EXCHANGES {
             yield_now().await;
         }
+        let world = self.replica.world();
         linger(world, "writes wait to share a frame").await;
+    }
+
+    async fn flush(self: Arc<Self>) {
+        let world = self.replica.world();
+        self.gather().await;
         let mut waiting = std::mem::take(&mut *self.waiting.lock().unwrap_or_else(PoisonError::into_inner));
         let own = waiting.by_replica.remove(&self.node);
         let lifetime = waiting.last_deadline.saturating_since(world.clock().now());

@@ -65,6 +65,11 @@ impl Counted {
         }
     }
 
+    /// Whether these nodes together have every write that was acknowledged or read at a majority, in either set of a move.
+    pub(super) fn sees_all_writes(&self, answered: impl Fn(NodeId) -> bool, required: usize) -> bool {
+        self.is_read(&answered, required) && self.is_held(&answered, required)
+    }
+
     /// The error message for an operation that has enough serving replicas but is blocked by a partition transfer.
     pub(super) fn transfer_obstacle(&self) -> String {
         let pending: Vec<NodeId> = self.quorum().pending_sources().into_iter().collect();

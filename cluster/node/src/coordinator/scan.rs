@@ -79,8 +79,22 @@ pub(crate) struct Listing {
     pub(crate) skipped_from: Option<Bytes>,
 }
 
-/// A value with its version.
-type Versioned = (Tagged, Stamp);
+/// The newest value of a key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Versioned {
+    pub(crate) value: Tagged,
+    pub(crate) version: Stamp,
+    /// How many concurrent values the key has beside this one.
+    pub(crate) other_siblings: usize,
+}
+
+impl Versioned {
+    /// `None` for a tombstone.
+    pub(crate) fn of(row: &ReadRow) -> Option<Self> {
+        let other_siblings = row.siblings.as_ref().map_or(0, |siblings| siblings.values().len().saturating_sub(1));
+        Some(Self { value: row.tagged()?, version: row.version(), other_siblings })
+    }
+}
 
 /// A page and its cost.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -214,7 +228,9 @@ impl Coordinator {
             }
             match row {
                 // In a linearizable keyspace, only a proposal can decide that a value has expired.
-                Merged::Agreed(at, Some((value, _))) if self.has_expired(&listing.key(&at), value.expires) => {
+                Merged::Agreed(at, Some(Versioned { value, .. }))
+                    if self.has_expired(&listing.key(&at), value.expires) =>
+                {
                     differing.extend(listing.is_agreed.then(|| listing.key(&at)));
                 }
                 Merged::Agreed(at, value) => rows.extend(value.map(|value| (at, value))),
@@ -227,7 +243,7 @@ impl Coordinator {
             let values = self.read_all_again(registers, keys, (level, started + timeout), newer_epoch).await?;
             for (key, value) in keys.iter().zip(values) {
                 // A concurrently updated row may have moved in the index. Return it only at its new position.
-                let at = value.as_ref().and_then(|(value, _)| listing.place(key, &value.value));
+                let at = value.as_ref().and_then(|newest| listing.place(key, &newest.value.value));
                 let is_here = |at: &Bytes| listing.covers(at, next.as_ref());
                 read_again.insert(key.clone(), at.filter(is_here).zip(value));
             }
@@ -283,12 +299,12 @@ impl Coordinator {
         let key = key.clone();
         Ok(if let Some(registers) = registers {
             let current = registers.read(key, (level, timeout)).await?;
-            current.value.zip(current.version)
+            current.value.zip(current.version).map(|(value, version)| Versioned { value, version, other_siblings: 0 })
         } else {
             let (read, late) = self.get(key.clone(), level, timeout, None).await;
             drop(late);
             *newer_epoch = read.newer_epoch;
-            read.completed.result?.filter(|row| !self.has_expired(&key, row.expires)).as_ref().and_then(versioned)
+            read.completed.result?.filter(|row| !self.has_expired(&key, row.expires)).as_ref().and_then(Versioned::of)
         })
     }
 
@@ -373,14 +389,10 @@ impl Heard {
 /// How many rows fit a page, when not all of them do. One row always does.
 fn fitting(rows: &[(Bytes, Versioned)], limit: usize) -> Option<usize> {
     let mut bytes = 0;
-    rows.iter().enumerate().position(|(place, (key, (value, _)))| {
+    rows.iter().enumerate().position(|(place, (key, Versioned { value, .. }))| {
         bytes += key.len() + value.value.len();
         place >= limit || (place > 0 && bytes > PAGE_BYTES)
     })
-}
-
-fn versioned(row: &ReadRow) -> Option<Versioned> {
-    Some((row.tagged()?, row.version()))
 }
 
 fn decode_page(reply: ReplicaReply) -> Result<NodePage, Error> {
@@ -433,7 +445,7 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
                     && has_all_siblings(row, &held)
                     && holders >= ReadOperation::holders_required(replicas.len(), required) =>
             {
-                Merged::Agreed(key.clone(), versioned(row))
+                Merged::Agreed(key.clone(), Versioned::of(row))
             }
             _ => Merged::Differs(key.clone()),
         });
@@ -495,7 +507,11 @@ mod tests {
             [
                 Merged::Agreed(
                     Bytes::from("a"),
-                    Some((Tagged::plain(Bytes::from("5")), Stamp { time: 5, node: NodeId(1) }))
+                    Some(Versioned {
+                        value: Tagged::plain(Bytes::from("5")),
+                        version: Stamp { time: 5, node: NodeId(1) },
+                        other_siblings: 0
+                    })
                 ),
                 Merged::Differs(Bytes::from("c")),
                 Merged::Differs(Bytes::from("f")),
@@ -547,7 +563,12 @@ mod tests {
     #[test]
     fn rows_that_are_too_many_or_too_large_wait_for_the_next_page() {
         let version = Stamp { time: 1, node: NodeId(1) };
-        let row = |bytes: usize| (Bytes::from_static(b"k"), (Tagged::plain(Bytes::from(vec![0; bytes])), version));
+        let row = |bytes: usize| {
+            (
+                Bytes::from_static(b"k"),
+                Versioned { value: Tagged::plain(Bytes::from(vec![0; bytes])), version, other_siblings: 0 },
+            )
+        };
         assert_eq!(fitting(&[row(1), row(1), row(1)], 3), None);
         assert_eq!(fitting(&[row(1), row(1), row(1)], 2), Some(2));
         assert_eq!(fitting(&[row(PAGE_BYTES), row(1)], 3), Some(1));

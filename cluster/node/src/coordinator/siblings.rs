@@ -110,7 +110,7 @@ impl Coordinator {
             let row = reply.row.unwrap_or_default();
             let stamp =
                 Row::decode(row.clone()).map_err(|error| Error::unknown(ErrorCode::Internal, error.to_string()))?.stamp;
-            return Ok(NewWrite { key, row, stamp, level, started, timeout, merges: true });
+            return Ok(NewWrite { key, row, stamp, level, started, timeout, is_ordered_by_clock: false });
         }
         let reason = if refused.is_empty() { "no replica can be reached".to_string() } else { refused.join("; ") };
         Err(invalid.unwrap_or_else(|| Error::not_applied(ErrorCode::Unavailable, reason).with_cause(cause)).into())

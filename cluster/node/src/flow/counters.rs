@@ -42,6 +42,9 @@ counters! {
     transactions_recovered: "Transactions that this node has finished because their coordinator was dead or slow.",
     background_failures: "Failed steps of background jobs, which are retried; the log names them.",
     hint_replays_paused: "Pauses of a replay of hints, because client requests were queued for a link.",
+    stamp_bound_questions: "Questions for the replicas' highest timestamps, each shared by the writes that waited.",
+    stamps_asked_by_key: "Writes that read their key to find its highest timestamp, because a replica's bound did not serve.",
+    file_copies: "Whether this process has started on a copy of the node's files.",
     intents_met: "Times that a request found its key held by a transaction.",
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::Node;
 use crate::access::{Caller, Credential, Need, Origin, Policy, Security, SecurityHooks};
 use crate::outcome::Failure;
-use crate::world::ClusterWorld;
+use crate::world::{ClusterWorld, NodeId};
 
 impl<W: ClusterWorld> Node<W> {
     /// Denies every request that no grant allows. Call it once, before [`Node::serve`].
@@ -32,6 +32,21 @@ impl<W: ClusterWorld> Node<W> {
     /// The same.
     pub fn authenticate_from(&self, origin: &Origin, action: &str) -> Result<Caller, Failure> {
         Ok(self.context().authenticate(origin, action)?)
+    }
+
+    /// Checks the certificate of another node, which was issued at this time. The metadata group needs a removed voter until it has
+    /// given up its vote.
+    ///
+    /// # Errors
+    ///
+    /// `unauthenticated` if it was revoked.
+    pub fn authenticate_peer(&self, node: NodeId, issued_micros: u64) -> Result<(), Failure> {
+        let is_removed_voter = self.context().group.as_ref().is_some_and(|group| {
+            let status = &group.view().status;
+            status.voters.contains(&node) && !status.disks.contains_key(&node)
+        });
+        let credential = Credential::NodeCertificate { nodes: [node].into(), issued_micros };
+        if is_removed_voter { Ok(()) } else { self.authenticate(&credential, "connect").map(drop) }
     }
 
     /// Checks a permission.

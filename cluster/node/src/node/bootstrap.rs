@@ -42,7 +42,7 @@ pub(super) fn of_fixed_members(config: &NodeConfig) -> Founding {
         (*node, Member { address: String::new(), disk, speaks: SPOKEN_BEFORE, ..Member::default() })
     };
     let members = config.nodes.keys().map(member).collect();
-    Founding { cluster, members, replication: config.replication, partitions: config.partitions }
+    Founding { cluster, members, replication: config.replication, partitions: config.partitions, follows_nodes: false }
 }
 
 pub(super) fn nodes_of(config: &NodeConfig, zones: BTreeMap<NodeId, String>, cluster_version: u32) -> ConfiguredNodes {
@@ -51,6 +51,7 @@ pub(super) fn nodes_of(config: &NodeConfig, zones: BTreeMap<NodeId, String>, clu
         addresses: nodes.clone(),
         zones,
         replication: *replication,
+        follows_nodes: config.follows_nodes,
         partitions: *partitions,
         cluster_version,
     }

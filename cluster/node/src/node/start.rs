@@ -8,22 +8,22 @@ use std::sync::{Arc, Mutex};
 use engine::{Db, Recovery};
 use stormglass_group::Group;
 use stormglass_world::any::BoxFuture;
-use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, World};
+use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, World, probe};
 
 use super::inbox::Inbox;
 use super::{Parts, bootstrap};
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
-use crate::coordinator::Coordinator;
+use crate::coordinator::{Coordinator, forget_series, reserve_series};
 use crate::kinds;
 use crate::kinds::documents::Migrations;
 use crate::metadata::{Founding, Ties};
 use crate::metrics::Metrics;
-use crate::replica::{Epochs, GcWatermarks, LoadError, NodeTime, Replica};
+use crate::replica::{Epochs, GcWatermarks, LoadError, NodeTime, Recovered, Replica, StoredBound};
 use crate::ring::Placement;
 use crate::service::{Admission, ReplicaService, Service};
-use crate::startup::StartError;
 use crate::startup::ownership::{self, Before, claim};
+use crate::startup::{StartError, file_copy};
 use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, begin_run, placement_record};
 use crate::world::NodeId;
 
@@ -35,10 +35,9 @@ impl Parts {
         Box::pin(async move {
             let placement = Arc::new(config.placement()?);
             let opened = open_engine(&world, &config).await?;
-            claim(&opened.0, &config.data, &ownership::of_fixed_members(&config)).await?;
+            claim(&opened.db, &config.data, &ownership::of_fixed_members(&config)).await?;
             let epochs = Epochs::new(placement.epoch(), placement.epoch());
-            let (watermarks, time) = times(&world, &opened.0, &config).await?;
-            Ok(Self::assemble(world, config, opened, placement, (epochs, watermarks, time), None))
+            Self::assemble(world, config, opened, placement, epochs, None).await
         })
     }
 
@@ -50,7 +49,7 @@ impl Parts {
     ) -> BoxFuture<'_, Result<Self, StartError>> {
         Box::pin(async move {
             let opened = open_engine(&world, &config).await?;
-            claim(&opened.0, &config.data, &ownership::of_group(config.node)).await?;
+            claim(&opened.db, &config.data, &ownership::of_group(config.node)).await?;
             Self::join(world, config, opened, founding, pinned).await
         })
     }
@@ -65,7 +64,7 @@ impl Parts {
         Box::pin(async move {
             let placement = config.placement()?;
             let opened = open_engine(&world, &config).await?;
-            let before = ownership::claim_by_file(&opened.0, &config, &placement).await?;
+            let before = ownership::claim_by_file(&opened.db, &config, &placement).await?;
             let founding = (before == Before::OfFixedMembers).then(|| bootstrap::of_fixed_members(&config));
             let node = Self::join(world, config, opened, founding.as_ref(), pinned).await?;
             let config = &node.context.config;
@@ -83,13 +82,24 @@ impl Parts {
     async fn join(
         world: AnyClusterWorld,
         config: NodeConfig,
-        (db, recovery): (Db<AnyWorld>, Recovery),
+        opened: Opened,
         founding: Option<&Founding>,
         pinned: u64,
     ) -> Result<Self, StartError> {
+        let db = opened.db.clone();
         let stored = placement_record::load(&db).await?;
         let founding = founding.filter(|_| stored.is_none());
+        let is_copy = file_copy::is_copy(world.disk(), &db, &config.data, opened.has_copied_log).await;
         let group = Group::start(world.clone(), config.node, &config.data, founding).await?;
+        // A restored directory and a new disk id have rules of their own.
+        let is_file_copy = is_copy && !group.is_restored() && group.starts() > 1;
+        group.hold_back_as_file_copy(is_file_copy);
+        if is_copy {
+            forget_series(&db).await;
+        }
+        if is_copy && !is_file_copy {
+            file_copy::accept(world.disk(), &db, &config.data).await;
+        }
         group.read_addresses(config.nodes.clone());
         if group.is_restored() {
             placement_record::forget(&db).await?;
@@ -110,35 +120,39 @@ impl Parts {
         if group.starts() > 1 {
             epochs.wait_for_group(world.clock().now() + CONFIRMATION_TIMEOUT);
         }
-        let (watermarks, time) = times(&world, &db, &config).await?;
         let disk = group.view().status.disk;
-        let node = Self::assemble(world, config, (db, recovery), placement, (epochs, watermarks, time), Some(group));
+        let node =
+            Self { is_file_copy, ..Self::assemble(world, config, opened, placement, epochs, Some(group)).await? };
+        if is_file_copy {
+            probe("startup: the data directory is a copy of files");
+            Metrics::add(&node.context.flow.counters.file_copies, 1);
+            tracing::warn!(
+                "the data directory is a copy of files; the node serves once the other voters, if it has any, have said \
+                 whether it lacks writes. If most voters are lost, run `stormglass cluster recover`, if possible on a node \
+                 that has kept its own files"
+            );
+        }
         begin_run(&node.context, disk, &node.recovery).await;
         Ok(node)
     }
 
-    fn assemble(
+    async fn assemble(
         world: AnyClusterWorld,
         config: NodeConfig,
-        (db, recovery): (Db<AnyWorld>, Recovery),
+        Opened { db, recovery, .. }: Opened,
         placement: Arc<Placement>,
-        (epochs, watermarks, time): (Epochs, GcWatermarks, NodeTime),
+        epochs: Epochs,
         group: Option<Group>,
-    ) -> Self {
+    ) -> Result<Self, StartError> {
+        let recovered = recover(&world, &db, &config, epochs).await?;
+        let series = reserve_series(&world, &db).await;
         let metrics = Arc::new(Metrics::default());
         let disk = group.as_ref().map_or(0, |group| group.view().status.disk);
         let own = (config.node, disk);
         let offset = (config.max_clock_offset, config.durability == engine::Durability::Always);
-        let replica = Replica::new(
-            world.clone(),
-            db,
-            own,
-            placement.clone(),
-            (epochs, watermarks, time),
-            offset,
-            metrics.clone(),
-        );
-        let coordinator = Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, metrics);
+        let replica = Replica::new(world.clone(), db, own, placement.clone(), recovered, offset, metrics.clone());
+        let coordinator =
+            Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, series, metrics);
         let context = NodeContext::new(config, group, coordinator, kinds::model_of);
         let admission = Arc::new(Admission::new(context.flow.budgets.requests.clone(), context.world.buggify()));
         let workers = WorkerStatus::new(&context);
@@ -152,24 +166,35 @@ impl Parts {
             client_requests: Mutex::default(),
             forwarded: Mutex::default(),
         };
-        Self { context, admission, service, inbox, workers, migrations, clients: AtomicU64::new(0), recovery }
+        let clients = AtomicU64::new(0);
+        Ok(Self { context, admission, service, inbox, workers, migrations, clients, recovery, is_file_copy: false })
     }
 }
 
-async fn open_engine(world: &AnyClusterWorld, config: &NodeConfig) -> Result<(Db<AnyWorld>, Recovery), engine::Error> {
-    Db::open(AnyWorld::new(world.clone()), &config.data, config.engine_options()).await
+/// The engine of the rows.
+struct Opened {
+    db: Db<AnyWorld>,
+    recovery: Recovery,
+    has_copied_log: bool,
 }
 
-/// Loads the tombstone GC watermarks and the guarded time.
-async fn times(
+async fn open_engine(world: &AnyClusterWorld, config: &NodeConfig) -> Result<Opened, engine::Error> {
+    let has_copied_log = file_copy::has_copied_log(world.disk(), &config.data).await;
+    let (db, recovery) = Db::open(AnyWorld::new(world.clone()), &config.data, config.engine_options()).await?;
+    Ok(Opened { db, recovery, has_copied_log })
+}
+
+async fn recover(
     world: &AnyClusterWorld,
     db: &Db<AnyWorld>,
     config: &NodeConfig,
-) -> Result<(GcWatermarks, NodeTime), StartError> {
+    epochs: Epochs,
+) -> Result<Recovered, StartError> {
     let watermarks = GcWatermarks::load(db, world.clock().now()).await;
     let watermarks = watermarks.map_err(|error| match error {
         LoadError::Engine(error) => StartError::Engine(error),
         LoadError::Malformed(_) => StartError::PlacementRecord { reason: error.to_string() },
     })?;
-    Ok((watermarks, NodeTime::load(world, db, config.max_clock_offset).await))
+    let time = NodeTime::load(world, db, config.max_clock_offset).await;
+    Ok(Recovered { epochs, watermarks, time, stamps: StoredBound::load(db).await })
 }

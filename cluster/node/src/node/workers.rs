@@ -11,7 +11,7 @@ use crate::repair::AntiEntropy;
 use crate::worker::spawn;
 use crate::workers::{
     Agenda, Builder, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, MarkExchange,
-    MarkWriter, PrincipalCheck, SlowNodeDetector, Streaming, TimeWriter, WorkerStatus,
+    MarkWriter, PrincipalCheck, SlowNodeDetector, StampBoundScan, Streaming, TimeWriter, WorkerStatus,
 };
 
 impl Parts {
@@ -30,7 +30,8 @@ impl Parts {
             spawn(node, Builder { context: context(), group: group.clone(), builds: builds.clone() });
             spawn(node, DroppedKeyspaces::new(context(), group.clone()));
             spawn(node, EpochKeeper::new(context(), group.clone()));
-            spawn(node, DiskCheck::new(context(), group.clone()));
+            spawn(node, StampBoundScan::new(context(), group.clone()));
+            spawn(node, DiskCheck::new(context(), group.clone(), self.is_file_copy));
             spawn(node, MarkExchange::new(context(), group.clone()));
             spawn(node, MarkWriter { context: context() });
             if !self.context.config.nodes.is_empty() {

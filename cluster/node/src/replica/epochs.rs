@@ -28,7 +28,7 @@ use crate::rpc::Lineage;
 const PATIENCE: Duration = Duration::from_millis(500);
 
 const UNCONFIRMED: &str = "the node restarted and is waiting for the metadata group to confirm its disk; a majority \
-    of voters must be reachable";
+    of voters must be reachable, not counting this node if its data directory is a copy of files";
 
 /// The epoch state of a replica.
 #[derive(Debug)]
@@ -205,9 +205,9 @@ pub(crate) enum Fence {
 
 impl Replica {
     pub(super) fn fence_of(&self, request: &ReplicaRequest) -> Fence {
-        use ReplicaRequest::{Claim, Get, Put, Update, Vote};
+        use ReplicaRequest::{Claim, Get, Put, StampBound, Update, Vote};
         match request {
-            Get(_) | Put(_) | Update(_) | Vote(_) | Claim(_) => self.fence_of_keys(),
+            Get(_) | StampBound | Put(_) | Update(_) | Vote(_) | Claim(_) => self.fence_of_keys(),
             _ => Fence::AllEpochs,
         }
     }

@@ -11,6 +11,7 @@
 mod acceptor;
 mod acknowledged;
 mod admission;
+mod bound;
 mod cells;
 mod compare;
 mod contention;
@@ -57,12 +58,13 @@ use crate::metrics::Metrics;
 use crate::outcome::{Cause, ErrorCode};
 use crate::replica_set::{Admission, Disk, Request, admit};
 use crate::ring::{PartitionId, Placement};
-use crate::versioning::{HybridClock, Merged, ReadRow, Readings, Stamp, merge};
+use crate::versioning::{HybridClock, Merged, ReadRow, Readings, Stamp, StampBound, merge};
 use crate::wire::{Mark, ReplicaPut};
 use crate::world::NodeId;
 pub(crate) use acceptor::OwnState;
 use acknowledged::Acknowledged;
 use admission::Load;
+pub(crate) use bound::StoredBound;
 pub(crate) use compare::Compared;
 use contention::Contention;
 pub(crate) use digests::serve_with_digests;
@@ -87,7 +89,7 @@ pub(crate) use skipped::row_digest;
 pub(crate) use time::NodeTime;
 pub(crate) use watermarks::{GcWatermarks, LoadError};
 
-/// A clock that stepped back across a restart can give two rows the same stamp. The row with the greater bytes wins everywhere.
+/// An older build, or an old copy of a disk, can give two rows the same stamp. The row with the greater bytes wins everywhere.
 const TWICE: &str = "another write has the same timestamp because a clock was set back; write again";
 
 /// The error for a purged value that reappears from a long-delayed message or a stale disk.
@@ -173,6 +175,14 @@ impl Refusal {
     }
 }
 
+/// What a replica reads from its disk when the node starts.
+pub(crate) struct Recovered {
+    pub(crate) epochs: Epochs,
+    pub(crate) watermarks: GcWatermarks,
+    pub(crate) time: NodeTime,
+    pub(crate) stamps: StoredBound,
+}
+
 /// The rows of one node. Each request clones it.
 #[derive(Clone)]
 pub(crate) struct Replica(Arc<Parts>);
@@ -209,8 +219,7 @@ pub(crate) struct Parts {
     flow: Arc<Flow>,
     watermarks: Arc<GcWatermarks>,
     time: Arc<NodeTime>,
-    /// The newest hybrid time that a client has written here in a keyspace with covering tombstones.
-    newest_write: Arc<AtomicU64>,
+    stamps: Arc<StoredBound>,
     model: Arc<dyn DataModel>,
     index_usage: Arc<IndexUsage>,
     pub(crate) active_ranges: Arc<ActiveRanges>,
@@ -227,7 +236,7 @@ impl Replica {
         db: Db<AnyWorld>,
         (node, disk): (NodeId, u64),
         placement: Arc<Placement>,
-        (epochs, watermarks, time): (Epochs, GcWatermarks, NodeTime),
+        Recovered { epochs, watermarks, time, stamps }: Recovered,
         (max_clock_offset, is_durable): (Duration, bool),
         metrics: Arc<Metrics>,
     ) -> Self {
@@ -255,7 +264,7 @@ impl Replica {
             flow: Arc::default(),
             watermarks: Arc::new(watermarks),
             time: Arc::new(time),
-            newest_write: Arc::default(),
+            stamps: Arc::new(stamps),
             model: Arc::new(KeyValue),
             index_usage: Arc::default(),
             active_ranges: Arc::default(),
@@ -383,7 +392,7 @@ impl Replica {
     pub(crate) async fn get(&self, key: &[u8]) -> Result<Option<ReadRow>, Refusal> {
         let key = self.own_key(key, Request::Confirm)?;
         match self.db.get(&key).await.map_err(|error| Refusal::of_read(&error))? {
-            Some(entry) => Ok(Some(self.decode(entry.value)?)),
+            Some(entry) => self.decode(entry.value).inspect(|row| self.check_bounded(row)).map(Some),
             None => Ok(None),
         }
     }
@@ -454,11 +463,8 @@ impl Replica {
             let batch = Batch::new().put(&engine_key, &new.stored).require(&engine_key, expected).as_read_at(read_at);
             let batch = self.with_entries(batch, key, held.as_ref(), Some(new)).await?;
             let batch = if new.row.value.is_none() { batch.as_deletion() } else { batch };
-            match self.db.write(batch).await {
+            match self.write_rows(batch, StampBound::time_of(new)).await {
                 Ok(_) => {
-                    if origin == Origin::New && self.model.has_covering_tombstones() {
-                        self.newest_write.fetch_max(new.row.stamp.time, atomic::Ordering::AcqRel);
-                    }
                     taken.into_iter().for_each(|taken| taken.done(self.world.clock().now(), self.db.sync_floor()));
                     return Ok(new.row.stamp);
                 }

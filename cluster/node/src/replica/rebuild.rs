@@ -16,7 +16,7 @@ use engine::{Batch, Snapshot};
 
 use super::{PREFIX_BYTES, Refusal, Replica, generation};
 use crate::ring::PartitionId;
-use crate::versioning::{Merged, ReadRow, Siblings, merge};
+use crate::versioning::{Merged, ReadRow, Siblings, StampBound, merge};
 
 /// The size of a batch. The key limit is halved after each conflict.
 const KEYS_MAX: Limit<usize> = Limit::new("keys in a batch of a range rebuild", 1_024, 1);
@@ -79,7 +79,8 @@ impl Replica {
             let draft =
                 self.draft(&range, candidates, keys_max, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
             let end = draft.end.clone();
-            match self.db.write(self.complete(draft, candidates, &replacement).await?).await {
+            let (batch, highest) = self.complete(draft, candidates, &replacement).await?;
+            match self.write_rows(batch, highest).await {
                 Ok(_) => (range.start, keys_max, conflicts) = (end, KEYS_MAX.get().min(keys_max * 2), 0),
                 Err(engine::Error::PreconditionFailed { .. } | engine::Error::BatchTooLarge { .. })
                     if conflicts < CONFLICTS_MAX =>
@@ -132,13 +133,15 @@ impl Replica {
         Ok(Draft { batch, end, lost })
     }
 
+    /// Adds the lost keys. Also returns the highest hybrid time of their rows.
     async fn complete(
         &self,
         draft: Draft,
         candidates: &Candidates,
         replacement: &Replacement<'_>,
-    ) -> Result<Batch, Refusal> {
+    ) -> Result<(Batch, u64), Refusal> {
         let mut batch = draft.batch;
+        let mut highest = 0;
         for (key, salvaged) in draft.lost {
             let values = candidates.get(&key).map_or(&[][..], Vec::as_slice);
             let derived = |batch| values.iter().fold(batch, |batch: Batch, value| batch.put(&key, value));
@@ -148,6 +151,7 @@ impl Replica {
                 Replacement::Rows { watermark, index_entries, .. } => {
                     let copies = values.iter().map(|row| self.decode(row.clone())).collect::<Result<_, _>>()?;
                     let row = rebuilt(copies, salvaged.map(|row| self.decode(row)).transpose()?, *watermark);
+                    highest = highest.max(row.as_ref().map_or(0, StampBound::time_of));
                     let batch = index_entries.get(&key).into_iter().flatten().fold(batch, Batch::delete);
                     let batch = match &row {
                         // The other replicas may have accepted it since the fence.
@@ -160,12 +164,10 @@ impl Replica {
                 }
             };
         }
-        match replacement {
-            Replacement::Rows { partition, keeps_siblings: true, .. } => {
-                generation::advance(&self.db, *partition, batch).await.map_err(|error| Refusal::of_read(&error))
-            }
-            _ => Ok(batch),
+        if let Replacement::Rows { partition, keeps_siblings: true, .. } = replacement {
+            batch = generation::advance(&self.db, *partition, batch).await.map_err(|error| Refusal::of_read(&error))?;
         }
+        Ok((batch, highest))
     }
 }
 
@@ -185,7 +187,7 @@ mod tests {
             let key = engine_key(replica.placement.keyspace(), partition, name);
             let draft = Draft { batch: Batch::new(), end: Bytes::new(), lost: vec![(key.clone(), None)] };
             let rows = Replacement::Rows { partition, watermark: 0, keeps_siblings: false, index_entries };
-            let batch = replica.complete(draft, &[(key, vec![proposal(time)])].into(), &rows).await.unwrap();
+            let (batch, _) = replica.complete(draft, &[(key, vec![proposal(time)])].into(), &rows).await.unwrap();
             replica.db.write(batch).await.unwrap();
             let vote = replica.look(name).await.unwrap();
             assert_eq!((vote.row.unwrap().stored, vote.is_vote), (proposal(time), is_vote));

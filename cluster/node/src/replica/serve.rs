@@ -37,7 +37,7 @@ pub(crate) fn outdated(asked: u64, own: u64) -> ReplicaReply {
 
 /// Whether a request is brief and never blocks its thread, so that it needs no task of its own. A write blocks if the disk hangs.
 pub(crate) fn is_point_read(request: &ReplicaRequest) -> bool {
-    matches!(request, ReplicaRequest::Get(_))
+    matches!(request, ReplicaRequest::Get(_) | ReplicaRequest::StampBound)
 }
 
 /// Serves a coordinator's request on a replica. If the epoch changes meanwhile, the reply reports the newer epoch instead.
@@ -84,6 +84,7 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
     if replica.newer_epoch_behind(fence).is_none() {
         let is_update = matches!(request, ReplicaRequest::Update(_));
         let is_write = request.is_write();
+        let has_rows = !matches!(request, ReplicaRequest::StampBound);
         let held = match &request {
             ReplicaRequest::Put(put) => put.key.len() + put.row.len(),
             ReplicaRequest::Vote(vote) => vote.key.len() + vote.row.as_ref().map_or(0, Bytes::len),
@@ -95,7 +96,9 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
         let read = answer.as_ref().map_or(0, |reply| reply.row_bytes() / reply.rows.len().max(1));
-        replica.flow().row_sizes.note(replica.placement().keyspace(), held.max(read));
+        if has_rows {
+            replica.flow().row_sizes.note(replica.placement().keyspace(), held.max(read));
+        }
         if is_write && answer.is_ok() {
             replica.note_written();
         }
@@ -199,6 +202,9 @@ async fn answer_replica(
     match request {
         ReplicaRequest::Get(get) => {
             replica.get(&get.key).await.map(|row| ReplicaReply { row: row.map(|row| row.stored), ..Default::default() })
+        }
+        ReplicaRequest::StampBound => {
+            replica.stamp_bound().map(|stamp_bound| ReplicaReply { stamp_bound, ..Default::default() })
         }
         ReplicaRequest::Put(put) => Box::pin(answer_put(replica, put)).await,
         ReplicaRequest::Update(update) => {

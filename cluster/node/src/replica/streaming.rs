@@ -15,7 +15,7 @@ use super::scan::ReplicaPage;
 use super::{PREFIX_BYTES, Refusal, Replica, keys_of};
 use crate::replica_set::Request;
 use crate::ring::PartitionId;
-use crate::versioning::{Merged, ReadRow, merge, without_purged};
+use crate::versioning::{Merged, ReadRow, StampBound, merge, without_purged};
 
 /// Bytes after which a page ends.
 const PAGE_BYTES: usize = 256 << 10;
@@ -149,6 +149,7 @@ impl Replica {
         loop {
             let mut batch = Batch::new();
             let mut count = 0;
+            let mut highest = 0;
             for (key, row) in rows {
                 let incoming = ReadRow::decode(row.clone()).map_err(|error| Refusal::definite(error.to_string()))?;
                 let of = (self.placement.keyspace(), self.placement.partition_of(key));
@@ -186,12 +187,13 @@ impl Replica {
                 batch = self.with_promise(batch, key, before.as_ref(), &new).await?;
                 batch = self.with_entries(batch, key, before.as_ref(), Some(&new)).await?;
                 count += 1;
+                highest = highest.max(StampBound::time_of(&new));
             }
             if count == 0 {
                 return Ok(0);
             }
             linger(&self.world, "clients write while a page is stored").await;
-            match self.db.write(batch).await {
+            match self.write_rows(batch, highest).await {
                 Ok(_) => return Ok(count),
                 // A concurrent client write changed one of the keys; retry.
                 Err(engine::Error::PreconditionFailed { .. }) => {

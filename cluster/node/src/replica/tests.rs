@@ -20,7 +20,9 @@ pub(super) async fn replica(folder: &Path) -> Replica {
     let offset = Duration::from_secs(1);
     let (db, _) = Db::open(AnyWorld::new(world.clone()), folder, engine::Options::default()).await.unwrap();
     let placement = Arc::new(Placement::new(1, &[NodeId(1)], 1, 1).unwrap());
-    let state = (Epochs::new(1, 1), GcWatermarks::default(), NodeTime::load(&world, &db, offset).await);
+    let time = NodeTime::load(&world, &db, offset).await;
+    let stamps = StoredBound::load(&db).await;
+    let state = Recovered { epochs: Epochs::new(1, 1), watermarks: GcWatermarks::default(), time, stamps };
     Replica::new(world, db, (NodeId(1), 0), placement, state, (offset, true), Arc::default())
 }
 

@@ -1,13 +1,13 @@
 //! Last-write-wins replication: the row with the greatest timestamp survives on every replica.
 //!
-//! A write keeps its timestamp when it is retried in a newer epoch, so storing it twice is harmless.
+//! `coordinator/stamping.rs` chooses a write's timestamp. The write keeps it when it is retried in a newer epoch, so storing it twice is harmless.
 
 use std::time::Duration;
 
 use super::{Read, Replication, Write, get_reply};
 use crate::api::{GetReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
-use crate::coordinator::{Coordinator, Late, NewWrite, Tried};
+use crate::coordinator::{Coordinator, Late, NewWrite, NotStamped, Tried, UnstampedWrite};
 use crate::outcome::Level;
 use crate::versioning::{Expiry, ReadRow, Stamp};
 
@@ -29,6 +29,9 @@ impl Replication for LastWriteWins {
             Ok(warnings) => warnings,
             Err(failure) => return Outcome::of(Err(failure)),
         };
+        let Write { key, value, token, options, .. } = write;
+        let expires = options.expiry.and_then(Expiry::time);
+        let write = UnstampedWrite { key, value, expires, token, order: target.order };
         let written = context.across_epochs(target, TimestampedWrite { write, stamped: None }).await;
         written.map(|version| WriteReply { version, warnings })
     }
@@ -49,8 +52,8 @@ impl Operation for Read {
 }
 
 struct TimestampedWrite {
-    write: Write,
-    /// Set by the first attempt.
+    write: UnstampedWrite,
+    /// Set by the first attempt that gets this far.
     stamped: Option<NewWrite>,
 }
 
@@ -66,14 +69,14 @@ impl Operation for TimestampedWrite {
         let may_be_stored = self.stamped.is_some();
         let stamped = match &mut self.stamped {
             Some(stamped) => stamped,
-            none => {
-                let Write { key, value, token, options, .. } = &mut self.write;
-                let value = (value.take(), options.expiry.and_then(Expiry::time));
-                match coordinator.begin_write(std::mem::take(key), value, level, timeout, *token).await {
-                    Ok(stamped) => none.insert(stamped),
-                    Err(failure) => return (Tried::refused(failure), None),
+            none => match coordinator.begin_write(&self.write, level, timeout).await {
+                Ok(stamped) => {
+                    // The row has a copy.
+                    self.write.value = None;
+                    none.insert(stamped)
                 }
-            }
+                Err(NotStamped(tried)) => return (*tried, None),
+            },
         };
         let (tried, late) = coordinator.store_through_burst(stamped).await;
         (tried.unknown_if(may_be_stored), late.map(Late::Write))

@@ -404,6 +404,7 @@ fn new_settings(
     replication: Option<usize>,
     notices: &mut Vec<String>,
 ) -> Result<Keyspace, String> {
+    let follows_nodes = source.settings.follows_nodes && replication.is_none();
     let (replication, nodes) = (replication.unwrap_or(source.settings.replication), found.nodes);
     if !(1..=nodes).contains(&replication) {
         return Err(format!("cannot have {replication} replicas on {nodes} node(s); pass `--replication {nodes}`"));
@@ -411,7 +412,7 @@ fn new_settings(
     if let Kind::Wide(layout) = &source.kind {
         layout.check(found.partitions).map_err(|error| format!("must be created before the restore: {error}"))?;
     }
-    let mut settings = Keyspace { replication, ..source.settings.clone() };
+    let mut settings = Keyspace { replication, follows_nodes, ..source.settings.clone() };
     for (what, level) in [("read", &mut settings.read), ("write", &mut settings.write)] {
         if level.parse::<Level>().is_ok_and(|level| level.required(replication).is_err()) {
             notices.push(format!("gets the {what} level `all`, because {level} exceeds its replication factor"));

@@ -8,7 +8,6 @@ use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use stormglass_world::{Clock, World};
 
 use super::statistics::RequestStatistics;
@@ -19,7 +18,7 @@ use crate::api::{
 };
 use crate::context::{Access, Call, Handler, NodeContext, Outcome, Route, Target};
 use crate::coordinator::vote_failures::outlived_by_ballots;
-use crate::coordinator::{Listing, ScanOrder};
+use crate::coordinator::{Listing, ScanOrder, Versioned};
 use crate::data_model::Definition;
 use crate::kinds::documents::IndexScan;
 use crate::kinds::tables::StaleReads;
@@ -31,7 +30,7 @@ use crate::register::Condition;
 use crate::replication::transactions::{self, Idempotency};
 use crate::replication::{self, Read, Write};
 use crate::rpc::RequestNumbers;
-use crate::versioning::{Expiry, RequestId, Stamp, Tagged, is_context_of_other_key};
+use crate::versioning::{Expiry, RequestId, Stamp, is_context_of_other_key};
 use crate::wire::{
     CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, Version,
 };
@@ -245,6 +244,10 @@ impl Handler<ReadPage> for DataService {
     async fn handle(&self, call: Call, request: ReadPage) -> Result<Outcome<Page>, Error> {
         let ReadPage { from, until, limit, level, keyspace, query, is_descending, keys } = request;
         let target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
+        if target.coordinator.replica().model().has_covering_tombstones() {
+            let reason = "a scan of keys would show deleted cells of this wide keyspace; use `cell scan`, or /v1/cells";
+            return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
+        }
         if is_descending {
             require(&target, Feature::DescendingScans)?;
         }
@@ -275,9 +278,15 @@ impl Handler<ReadPage> for DataService {
         Ok(outcome.map(|page| {
             let rules = target.rules(&self.context);
             let cost = index.map(|index| index.cost(&page));
-            let serve = |(key, (value, version)): (Bytes, (Tagged, Stamp))| {
+            let serve = |(key, Versioned { value, version, other_siblings })| {
                 let expires_micros = value.expires.map_or(0, NonZeroU64::get);
-                PageRow { key, value: rules.serve(value), expires_micros, version: Some(version.into()) }
+                PageRow {
+                    key,
+                    value: rules.serve(value),
+                    expires_micros,
+                    version: Some(version.into()),
+                    other_siblings: other_siblings as u32,
+                }
             };
             let rows = Vec::from_iter(page.rows.into_iter().map(serve));
             Page { rows, next: page.next, cost }

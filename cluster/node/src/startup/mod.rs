@@ -1,6 +1,7 @@
 //! The checks that run before a node or an embedded database opens its directory, and their errors.
 //! `ownership.rs` records who a directory belongs to.
 
+pub(crate) mod file_copy;
 pub(crate) mod ownership;
 
 use crate::metadata;

@@ -17,7 +17,7 @@ use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use crate::api::{BuildReport, DuplicateKeys, GetReply};
 use crate::context::NodeContext;
-use crate::coordinator::{Listed, Listing};
+use crate::coordinator::{Listed, Listing, Versioned};
 use crate::interceptor::WorkerKind;
 use crate::metadata::command::{Command, Request};
 use crate::outcome::{Error, Level};
@@ -184,7 +184,7 @@ impl Builder {
         let mut duplicates = Vec::new();
         for rows in rows.chunks(AT_ONCE) {
             let Some(index) = &index else { break };
-            let visits = rows.iter().map(|(key, (value, version))| async move {
+            let visits = rows.iter().map(|(key, Versioned { value, version, .. })| async move {
                 if job == Job::Sweep {
                     let read =
                         GetReply { value: Some(value.value.clone()), version: Some(*version), ..GetReply::default() };

@@ -12,6 +12,7 @@
 //! A snapshot taken since the last start has the current incarnation. It is replaced likewise, at any time, if another member shows
 //! that it lacks log entries that the disk acknowledged. If it lacks only rows, `disk_check/rows.rs` has it rebuilt in place.
 
+mod file_copy;
 mod rows;
 
 use std::sync::Arc;
@@ -21,6 +22,7 @@ use serde::de::DeserializeOwned;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Instant, Rng, World, probe};
 
+use self::file_copy::FileCopy;
 use super::incarnation::Incarnation;
 use crate::Feature;
 use crate::context::NodeContext;
@@ -84,16 +86,18 @@ pub(crate) struct DiskCheck {
     /// Whether the group has recorded this incarnation and address.
     is_done: bool,
     clearance: Clearance,
+    file_copy: Option<FileCopy>,
     grace_ends: Instant,
     /// Generates ids for runs and former disks.
     ids: Rng,
 }
 
 impl DiskCheck {
-    pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
+    pub(crate) fn new(context: Arc<NodeContext>, group: Group, is_file_copy: bool) -> Self {
         let client = context.world.rng("started").next_u64();
         let ids = context.world.rng("rollbacks");
         Self {
+            file_copy: is_file_copy.then(|| FileCopy::new(group.view().status.cluster)),
             grace_ends: context.world.clock().now() + rows::GRACE,
             context,
             group,
@@ -228,6 +232,9 @@ impl Worker for DiskCheck {
         if !self.group.knows_address() {
             return if self.group.view().status.stopped.is_some() { Next::Stop } else { Next::Sleep(rows::POLL) };
         }
+        if !self.group.is_rolled_back() && !self.may_vote() {
+            return Next::Sleep(PAUSE / 4);
+        }
         if !self.may_take_address().await {
             return Next::Sleep(PAUSE);
         }
@@ -263,6 +270,7 @@ impl Worker for DiskCheck {
                 return Next::Sleep(PAUSE);
             }
             probe("disk check: the group confirms the disk");
+            self.accept_files().await;
             self.context.coordinator().replica().epochs().is_known();
             // If the write fails, the next start announces this incarnation again.
             let _ = Incarnation { is_recorded: true, ..start }.store(&self.context.db()).await;

@@ -10,6 +10,7 @@
 //! | `witness.rs` | exchanges and stores how far each node has acknowledged writes |
 //! | `maintenance.rs` | reclaims space, scrubs tables, rebuilds corrupt blocks |
 //! | `timekeeping.rs` | compares clocks after a jump, and stores the time reached |
+//! | `stamp_bound.rs` | finds the highest stamp of old data |
 //! | `principal_check.rs` | confirms that no revocation was missed |
 //! | `dropped_keyspaces.rs` | deletes the data of dropped keyspaces |
 //! | `agenda.rs` | finishes abandoned transactions, and finds unpublished changes and expired rows |
@@ -28,6 +29,7 @@ pub(crate) mod placement_record;
 mod principal_check;
 mod release;
 mod slow_nodes;
+mod stamp_bound;
 mod streaming;
 mod timekeeping;
 mod witness;
@@ -43,6 +45,7 @@ pub(crate) use self::maintenance::Maintenance;
 pub(crate) use self::placement_record::EpochKeeper;
 pub(crate) use self::principal_check::PrincipalCheck;
 pub(crate) use self::slow_nodes::SlowNodeDetector;
+pub(crate) use self::stamp_bound::StampBoundScan;
 pub(crate) use self::streaming::{Streaming, StreamingStatus};
 pub(crate) use self::timekeeping::{ClockComparison, TimeWriter};
 pub(crate) use self::witness::{MarkExchange, MarkWriter, begin_run};

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   unless recent replies confirm the time   compare with all other nodes, so that an idle node notices skew and recovers too
-//!   every 5 s, unless the node is idle       store the time reached
+//!   every 5 s, unless the node is idle       store the time reached, and reserve further series of stamps if one was used
 //!   when the wall clock has jumped back      store it at once: a new or idle node has no recent record to restart from
 //! ```
 
@@ -92,6 +92,7 @@ impl Worker for TimeWriter {
 
     async fn step(&mut self) -> Next {
         let coordinator = self.context.coordinator();
+        coordinator.replenish_series().await;
         let (time, db) = (coordinator.replica().time(), coordinator.replica().db());
         let has_gone_back = std::mem::replace(&mut self.before, coordinator.replica().guarded_time()) > self.before;
         // A full or failed disk is reported elsewhere.

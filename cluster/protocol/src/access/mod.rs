@@ -8,6 +8,7 @@
 //! A node on which `Node::secure` was not called allows everything.
 
 mod grants;
+mod hosts;
 mod policy;
 mod principals;
 mod visibility;
@@ -18,6 +19,7 @@ use std::sync::Arc;
 use stormglass_world::ClientId;
 
 pub use self::grants::{ALL_KEYSPACES, Grants, Need};
+pub use self::hosts::can_be_rebound;
 pub use self::policy::{Caller, Credential, Origin, Policy, TraceId};
 pub use self::principals::{Principal, Principals, Token, check_principal_name};
 

@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_world::WallTime;
+use stormglass_world::{NodeId, WallTime};
 
 use super::principals::Named;
 use super::{Need, Principals, Token};
@@ -21,10 +21,22 @@ use crate::outcome::{Error, ErrorCode};
 pub enum Credential {
     /// Nothing.
     None,
-    /// It is a node, or code in this node's process.
+    /// It is a member, or code in this node's process.
     Node,
-    /// It holds a valid client certificate with this common name.
-    Certificate(Arc<str>),
+    /// It holds a valid certificate of a node.
+    NodeCertificate {
+        /// The nodes that it names.
+        nodes: Arc<[NodeId]>,
+        /// When it was issued, in microseconds since 1970.
+        issued_micros: u64,
+    },
+    /// It holds a valid client certificate.
+    Certificate {
+        /// Its common name.
+        name: Arc<str>,
+        /// When it was issued, in microseconds since 1970.
+        issued_micros: u64,
+    },
     /// It knows the token with this hexadecimal SHA-256 digest.
     Token(Arc<str>),
 }
@@ -34,7 +46,11 @@ impl fmt::Display for Credential {
         match self {
             Self::None => formatter.write_str("anonymous"),
             Self::Node => formatter.write_str("node"),
-            Self::Certificate(name) => write!(formatter, "certificate {name:.64}"),
+            Self::NodeCertificate { nodes, .. } => {
+                formatter.write_str("certificate")?;
+                nodes.iter().try_for_each(|node| write!(formatter, " {node}"))
+            }
+            Self::Certificate { name, .. } => write!(formatter, "certificate {name:.64}"),
             Self::Token(digest) => write!(formatter, "token {}", Token::id(digest)),
         }
     }
@@ -105,12 +121,14 @@ impl Default for Policy {
 }
 
 impl Policy {
-    /// Identifies the caller. `stored` returns the principals and the time, or `None` if the principals may be too old.
+    /// Identifies the caller. `stored` returns the principals and the time, or `None` if the principals may be too old. `latest`
+    /// returns them however old they are, because a node's certificate must work without a metadata quorum.
     #[doc(hidden)]
     pub fn authenticate(
         &self,
         credential: &Credential,
         stored: impl FnOnce() -> Option<(Arc<Principals>, WallTime)>,
+        latest: impl FnOnce() -> Arc<Principals>,
     ) -> Result<Caller, Error> {
         let refused = |reason: String| Err(Error::invalid(ErrorCode::Unauthenticated, reason));
         let stored = || stored().ok_or_else(unconfirmed);
@@ -118,13 +136,30 @@ impl Policy {
             Credential::Node => Ok(Caller::NODE),
             Credential::None if self.is_permissive => Ok(Caller::of(Who::Anonymous)),
             Credential::None => refused("authentication is required: present a token or a client certificate".into()),
-            Credential::Certificate(name) if self.admin_certificates.contains(&**name) => {
+            Credential::NodeCertificate { nodes, issued_micros } => {
+                let principals = latest();
+                match nodes.iter().find(|node| !principals.is_revoked(&node.to_string(), *issued_micros)) {
+                    Some(_) => Ok(Caller::NODE),
+                    None => refused(format!(
+                        "the {credential} was revoked when that node was removed; a new node of that name needs a new \
+                         certificate, from `stormglass cert node`"
+                    )),
+                }
+            }
+            Credential::Certificate { name, .. } if self.admin_certificates.contains(&**name) => {
                 Ok(Caller::of(Who::Administrator(name.clone())))
             }
-            Credential::Certificate(name) => match stored()?.0.named(name) {
-                Some(named) => Ok(Caller::of(Who::Stored(named.clone()))),
-                None => refused(format!("the certificate names `{name:.64}`, and there is no such principal")),
-            },
+            Credential::Certificate { name, issued_micros } => {
+                let (principals, _) = stored()?;
+                match principals.named(name) {
+                    None => refused(format!("the certificate names `{name:.64}`, and there is no such principal")),
+                    Some(_) if principals.is_revoked(name, *issued_micros) => refused(format!(
+                        "the certificate was revoked when an earlier principal `{name}` was dropped; issue a new one \
+                         with `stormglass cert client {name}`"
+                    )),
+                    Some(named) => Ok(Caller::of(Who::Stored(named.clone()))),
+                }
+            }
             Credential::Token(digest) => {
                 let (principals, now) = stored()?;
                 match principals.with_token(digest) {

@@ -72,6 +72,8 @@ pub fn check_principal_name(name: &str) -> Result<(), String> {
 pub struct Principals {
     by_name: BTreeMap<String, Arc<Named>>,
     by_digest: BTreeMap<String, (Token, Arc<Named>)>,
+    /// When each name of a principal or a node was last dropped or removed, in microseconds since 1970.
+    revocations: BTreeMap<String, u64>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -96,6 +98,16 @@ impl Principals {
     #[doc(hidden)]
     pub fn count(&self) -> usize {
         self.by_name.len()
+    }
+
+    #[doc(hidden)]
+    pub fn with_revocations(self, revocations: BTreeMap<String, u64>) -> Self {
+        Self { revocations, ..self }
+    }
+
+    /// Whether a certificate for this principal or node is from before the name was dropped or removed.
+    pub fn is_revoked(&self, name: &str, issued_micros: u64) -> bool {
+        self.revocations.get(name).is_some_and(|revoked_micros| issued_micros <= *revoked_micros)
     }
 
     pub(super) fn named(&self, name: &str) -> Option<&Arc<Named>> {

@@ -39,7 +39,7 @@ pub(crate) fn into_body(message: Message) -> Option<Body> {
 
 fn replica_body(request: ReplicaRequest) -> Option<Body> {
     Some(match request {
-        ReplicaRequest::Claim(_) | ReplicaRequest::Inquiry(_) => return None,
+        ReplicaRequest::Claim(_) | ReplicaRequest::Inquiry(_) | ReplicaRequest::StampBound => return None,
         ReplicaRequest::Get(get) => Body::ReplicaGet(get),
         ReplicaRequest::Put(put) => Body::ReplicaPut(put),
         ReplicaRequest::Update(update) => Body::ReplicaUpdate(update),

@@ -61,6 +61,8 @@ struct Envelope {
     offered_call: Option<Box<Call>>,
     #[prost(message, optional, boxed, tag = "54")]
     inquiry: Option<Box<Inquiry>>,
+    #[prost(message, optional, tag = "55")]
+    stamp_bound_request: Option<()>,
     #[prost(fixed64, tag = "100")]
     responds_to_disk: u64,
     #[prost(string, tag = "101")]
@@ -119,6 +121,8 @@ struct Envelope {
     omits_values: bool,
     #[prost(uint32, tag = "127")]
     sync_micros: u32,
+    #[prost(fixed64, optional, tag = "128")]
+    stamp_bound: Option<u64>,
 }
 
 impl Message {
@@ -179,6 +183,7 @@ impl Message {
             Self::Reply(EncodedReply::Typed(returned)) => envelope.returned = Some(returned),
             Self::Replica(ReplicaRequest::Claim(claim)) => envelope.claim = Some(Box::new(claim)),
             Self::Replica(ReplicaRequest::Inquiry(inquiry)) => envelope.inquiry = Some(Box::new(inquiry)),
+            Self::Replica(ReplicaRequest::StampBound) => envelope.stamp_bound_request = Some(()),
             Self::ReplicaWithDigests(request, digests) => {
                 return Self::Replica(request).encode_with(header, Some(digests));
             }
@@ -191,6 +196,7 @@ impl Message {
                 envelope.is_working = reply.is_working;
                 envelope.disk_micros = reply.disk_micros;
                 envelope.sync_micros = reply.sync_micros;
+                envelope.stamp_bound = reply.stamp_bound;
                 envelope.released = compat::into_body(Self::ReplicaReply(reply));
             }
             Self::ReplicaBatch(writes) => envelope.writes = batch::encode_writes(writes),
@@ -250,6 +256,7 @@ impl Message {
         let mut message = match envelope.released {
             Some(body) => compat::from_body(body),
             _ if envelope.membership_notice.is_some() => Self::MembershipNotice,
+            _ if envelope.stamp_bound_request.is_some() => Self::Replica(ReplicaRequest::StampBound),
             _ if !envelope.writes.is_empty() => Self::ReplicaBatch(batch::decode_writes(envelope.writes)?),
             _ if !envelope.replies.is_empty() => Self::ReplicaReplies(batch::decode_replies(envelope.replies)),
             _ => Self::Replica(ReplicaRequest::Claim(*envelope.claim.ok_or(MalformedMessage::UnknownBody)?)),
@@ -291,6 +298,7 @@ impl Message {
                 reply.is_working = envelope.is_working;
                 reply.disk_micros = envelope.disk_micros;
                 reply.sync_micros = envelope.sync_micros;
+                reply.stamp_bound = envelope.stamp_bound;
             }
             _ => {}
         }

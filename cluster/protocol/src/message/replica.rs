@@ -19,6 +19,8 @@ pub enum ReplicaRequest {
     Get(ReplicaGet),
     /// `version`.
     Put(ReplicaPut),
+    /// `stamp_bound`, unless the replica does not know it.
+    StampBound,
     /// `row`.
     Update(ReplicaUpdate),
     /// `voted`, with `row` or `version`.
@@ -72,6 +74,7 @@ impl ReplicaRequest {
             | Self::Vote(_)
             | Self::Claim(_)
             | Self::Scan(_)
+            | Self::StampBound
             | Self::Cells(_) => Lane::Request,
             _ => Lane::Background,
         }
@@ -212,6 +215,8 @@ pub struct ReplicaReply {
     pub has_known_row: bool,
     /// Of all rows that a scan has skipped.
     pub skipped_digest: Option<u64>,
+    /// A hybrid time that no last-write-wins row and no GC watermark of the replica exceeds.
+    pub stamp_bound: Option<u64>,
 }
 
 impl ReplicaReply {

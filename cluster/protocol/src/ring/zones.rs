@@ -8,7 +8,8 @@
 //! ```
 //!
 //! Each replica goes to the zone with the fewest replicas of the partition. Ties go to the data centre with the fewest, then to the
-//! first owner in ring order. Nodes without a zone share one unnamed data centre. If no node has a zone, the replicas are simply the
+//! first owner in ring order. Nodes without a zone share one unnamed data centre, which also has the zones of hosts, `/10.0.0.1`.
+//! If no node has a zone, the replicas are simply the
 //! first owners, and the whole cluster is one data centre.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,8 +55,9 @@ struct Place {
 impl Zones {
     pub(crate) fn new(names: BTreeMap<NodeId, String>) -> Self {
         let zones: BTreeSet<&str> = names.values().map(String::as_str).collect();
-        let centres: BTreeSet<&str> = zones.iter().copied().map(data_centre).collect();
-        let number = |of: &BTreeSet<&str>, name: &str| of.range(..name).count();
+        let centres: BTreeSet<&str> = zones.iter().copied().map(data_centre).filter(|name| !name.is_empty()).collect();
+        let number =
+            |of: &BTreeSet<&str>, name: &str| if name.is_empty() { of.len() } else { of.range(..name).count() };
         let mut places = vec![None; names.keys().next_back().map_or(0, |last| usize::from(last.0) + 1)];
         for (node, name) in &names {
             let place = Place { zone: number(&zones, name), centre: number(&centres, data_centre(name)) };

@@ -314,6 +314,15 @@ pub struct Restored {
     /// Whether its disk held all the data that the placement assigned to it.
     #[prost(bool, tag = "2")]
     pub is_filled: bool,
+    /// The id in the manifest of its cluster backup; 0 without one.
+    #[prost(fixed64, tag = "3")]
+    pub backup: u64,
+    /// The placement epoch of its metadata. 0.1.5 sends only the first two fields.
+    #[prost(uint64, tag = "4")]
+    pub epoch: u64,
+    /// When its backup was made, in microseconds since 1970.
+    #[prost(uint64, tag = "5")]
+    pub taken_micros: u64,
 }
 
 impl GroupMessage {

@@ -27,7 +27,7 @@ pub use compat::{
 };
 
 /// The protocol version of this build.
-pub const SPEAK_VERSION: u32 = 7;
+pub const SPEAK_VERSION: u32 = 8;
 
 /// Why a frame cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

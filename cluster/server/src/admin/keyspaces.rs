@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use stormglass_node::Feature;
-use stormglass_node::metadata::{Keyspace, Kind, Plan, command};
+use stormglass_node::metadata::{Keyspace, Kind, Plan, WriteOrder, command};
 use stormglass_node::outcome::ErrorCode;
 
 use super::{Admin, AlterStep, Description, KeyspaceOptions, KindName};
@@ -62,8 +62,14 @@ impl<W: Dial> Admin<W> {
         if matches!(options.kind, Some(KindName::Registered(_))) {
             self.require(Feature::NamedModels).await?;
         }
+        self.require_order(options).await?;
         self.release_name(name).await?;
         self.commit(command).await
+    }
+
+    /// An older leader would ignore the choice.
+    async fn require_order(&mut self, options: &KeyspaceOptions) -> Result<(), Error> {
+        if options.order == Some(WriteOrder::Clock) { self.require(Feature::WriteOrders).await } else { Ok(()) }
     }
 
     /// Frees the name of a dropped keyspace, if it is one.
@@ -83,6 +89,7 @@ impl<W: Dial> Admin<W> {
     /// The steps that give a keyspace these options. The caller runs them, because one may take as long as copying the keyspace.
     pub async fn plan_alter(&mut self, name: &str, options: &KeyspaceOptions) -> Result<Vec<AlterStep>, Error> {
         let before = self.keyspace(name).await?;
+        self.require_order(options).await?;
         options.alter(name, &before, self.supports(Feature::ReplicationChanges).await?)
     }
 

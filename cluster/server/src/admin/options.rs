@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use stormglass_node::Feature;
 use stormglass_node::cells::{Family, Layout};
 use stormglass_node::coordinator::Level;
-use stormglass_node::metadata::{Command, Conflict, Keyspace, Kind};
+use stormglass_node::metadata::{Command, Conflict, Keyspace, Kind, WriteOrder};
 use stormglass_node::node::registered_models;
 use stormglass_node::outcome::ErrorCode;
 
@@ -53,6 +53,8 @@ pub struct KeyspaceOptions {
     pub replication: Option<usize>,
     /// How concurrent writes are resolved.
     pub conflict: Option<Conflict>,
+    /// What orders the writes that wait for a majority.
+    pub order: Option<WriteOrder>,
     /// The default consistency level of writes.
     pub write: Option<String>,
     /// The default consistency level of reads.
@@ -145,6 +147,8 @@ impl KeyspaceOptions {
             conflict: self.conflict.unwrap_or(base.conflict),
             write: self.write.clone().unwrap_or(base.write),
             read: self.read.clone().unwrap_or(base.read),
+            order: self.order.unwrap_or(base.order),
+            follows_nodes: self.replication.is_none(),
         }
     }
 

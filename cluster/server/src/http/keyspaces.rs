@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use stormglass_node::cells::Family as Retention;
-use stormglass_node::metadata::{Command, Conflict, Kind, command};
+use stormglass_node::metadata::{Command, Conflict, Kind, WriteOrder, command};
 use tokio::time::{Instant, sleep};
 use utoipa::ToSchema;
 
@@ -39,6 +39,9 @@ struct NewKeyspace {
     /// The replication factor. The default is the cluster's.
     #[schema(minimum = 1)]
     replication: Option<usize>,
+    /// What orders last-write-wins writes that wait for a majority. `clock` saves a round trip, and loses writes if clocks differ.
+    #[schema(value_type = Option<schemas::WriteOrder>)]
+    order: Option<WriteOrder>,
     /// The default consistency level of writes.
     write: Option<String>,
     /// The default consistency level of reads.
@@ -58,6 +61,9 @@ struct KeyspaceChanges {
     /// The replication factor.
     #[schema(minimum = 1)]
     replication: Option<usize>,
+    /// What orders last-write-wins writes that wait for a majority. `clock` saves a round trip, and loses writes if clocks differ.
+    #[schema(value_type = Option<schemas::WriteOrder>)]
+    order: Option<WriteOrder>,
     /// The default consistency level of writes.
     write: Option<String>,
     /// The default consistency level of reads.
@@ -153,18 +159,20 @@ async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 }
 
 async fn create<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let NewKeyspace { name, kind, conflict, replication, write, read, families, splits } = input.json()?;
+    let NewKeyspace { name, kind, conflict, replication, order, write, read, families, splits } = input.json()?;
     let kind = kind.as_deref().map(kind_of).transpose()?;
     let families = retentions(families)?;
     let mut admin = input.admin(&served);
-    let entry =
-        admin.create(&name, &KeyspaceOptions { kind, replication, conflict, write, read, families, splits }).await;
+    let entry = admin
+        .create(&name, &KeyspaceOptions { kind, replication, conflict, order, write, read, families, splits })
+        .await;
     Ok(created(committed(&mut admin, &input, entry).await?, &[&name]))
 }
 
 async fn alter<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let KeyspaceChanges { replication, write, read, families } = input.json()?;
-    let options = KeyspaceOptions { replication, write, read, families: retentions(families)?, ..Default::default() };
+    let KeyspaceChanges { replication, order, write, read, families } = input.json()?;
+    let options =
+        KeyspaceOptions { replication, order, write, read, families: retentions(families)?, ..Default::default() };
     let mut admin = input.admin(&served);
     let name = &input.keyspace;
     let deadline = Instant::now() + input.timeout;
@@ -220,7 +228,7 @@ fn keyspace_json(name: &str, keyspace: &Description) -> Value {
     let settings = &keyspace.settings;
     let mut fields = json!({
         "name": name, "kind": keyspace.kind_name(), "conflict": settings.conflict, "replication": settings.replication,
-        "write": settings.write, "read": settings.read,
+        "order": settings.order, "write": settings.write, "read": settings.read,
     });
     if let Kind::Wide(layout) = &keyspace.kind {
         let family = |(name, retention): (&String, &Retention)| {

@@ -145,6 +145,13 @@ impl Listener {
         self
     }
 
+    /// Answers plaintext requests for any host name. Through DNS rebinding, a web page can then read from it.
+    #[must_use]
+    pub fn with_any_host(mut self) -> Self {
+        self.site.admits_any_host = true;
+        self
+    }
+
     /// Counts this listener's responses in the metrics that `api` serves.
     #[must_use]
     pub fn with_metrics_of(self, api: &Self) -> Self {
@@ -168,7 +175,13 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
     Ok(Listener {
         responses: Arc::default(),
         socket,
-        site: Site { origins, admits_any_origin: false, origin_option: "serve --http-origin", security },
+        site: Site {
+            origins,
+            admits_any_origin: false,
+            admits_any_host: false,
+            origin_option: "serve --http-origin",
+            security,
+        },
         connections_max: CONNECTIONS_MAX,
         backups: stormglass_archive::Status::default(),
     })

@@ -1,10 +1,10 @@
 //! Keeps web pages away from the API. A browser sends requests for any page that it shows, with its client certificate if it has one.
 //!
 //! A request's `Origin` must be the node's own address or a configured one. It is not compared with `Host`: under DNS rebinding the page
-//! chooses both. Configured origins also get the CORS headers that let them read responses. A secured node also knows its own names, from
-//! its certificate, and refuses any other `Host`.
+//! chooses both. Configured origins also get the CORS headers that let them read responses. A page sends no `Origin` with a GET to its own
+//! site, so a `Host` that is not among the node's own names is refused too.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -19,6 +19,7 @@ use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, Version};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use stormglass_node::access::can_be_rebound;
 
 use super::connection::Connection;
 use super::headers;
@@ -69,6 +70,8 @@ impl Origin {
 pub(super) struct Site {
     pub(super) origins: Vec<Origin>,
     pub(super) admits_any_origin: bool,
+    /// Whether plaintext requests may have any `Host`.
+    pub(super) admits_any_host: bool,
     /// The option that admits an origin, for the message of a refusal.
     pub(super) origin_option: &'static str,
     pub(super) security: Option<Arc<NodeSecurity>>,
@@ -79,29 +82,34 @@ impl Site {
         self.security.as_ref().is_some_and(|it| it.tls.trust().own.as_ref().is_some_and(|own| own.names_host(host)))
     }
 
-    /// Checks a secured node's scheme and `Host`. An IP address cannot be rebound, so any is accepted.
+    /// Checks the scheme and the `Host`.
     fn check_host(&self, request: &Request, connection: &Connection) -> Result<(), Problem> {
-        let Some(security) = &self.security else { return Ok(()) };
-        if !connection.is_tls {
-            // Plaintext clients of a permissive node keep working under any name.
+        if let Some(security) = self.security.as_ref().filter(|_| !connection.is_tls) {
             if !security.policy.is_permissive {
                 return Err(Problem::bad_request("this node requires TLS; use https://"));
             }
+            // Plaintext clients of a permissive node keep working under any name.
             security.plaintext.note(connection.remote);
             return Ok(());
         }
         // The health checks of load balancers often use HTTP/1.0, which needs no `Host`. A browser always sends one.
-        if request.version() == Version::HTTP_10 && !request.headers().contains_key(HOST) {
+        let may_omit = request.version() == Version::HTTP_10 || !connection.is_tls;
+        if (self.admits_any_host && !connection.is_tls) || (may_omit && !request.headers().contains_key(HOST)) {
             return Ok(());
         }
         let given = headers::single(request.headers(), HOST)?.and_then(|host| host.parse::<Authority>().ok());
-        let host = given.ok_or_else(|| Problem::bad_request("the Host header is missing or invalid"))?;
-        let host = host.host().trim_end_matches('.').to_ascii_lowercase();
-        let is_known = host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
-            || self.is_in_certificate(&host)
-            || self.origins.iter().any(|origin| origin.host == host);
-        let reason = || format!("unknown host `{host}`: add it to the node's certificate or to `http_origins`");
-        if is_known { Ok(()) } else { Err(Problem::bad_request(reason()).with_status(StatusCode::MISDIRECTED_REQUEST)) }
+        let given = given.ok_or_else(|| Problem::bad_request("the Host header is missing or invalid"))?;
+        let host = given.host().trim_end_matches('.').to_ascii_lowercase();
+        if !can_be_rebound(&host) || self.is_in_certificate(&host) || self.origins.iter().any(|own| own.host == host) {
+            return Ok(());
+        }
+        let remedy = if connection.is_tls {
+            "add it to the node's certificate or to `http_origins`".to_string()
+        } else {
+            format!("use localhost or an IP address, or name it in `{} http://{host}`", self.origin_option)
+        };
+        Err(Problem::bad_request(format!("unknown host `{host}`: {remedy}"))
+            .with_status(StatusCode::MISDIRECTED_REQUEST))
     }
 
     fn is_own(&self, origin: &Origin, connection: &Connection) -> bool {

@@ -259,6 +259,8 @@ struct KeyRow {
     value_base64: Option<String>,
     /// When the value expires (RFC 3339), if it has a TTL.
     expires: Option<String>,
+    /// How many concurrent values the key has beside this one, if any. A read of the key returns them all.
+    other_siblings: Option<u64>,
 }
 
 #[derive(ToSchema)]
@@ -348,6 +350,14 @@ pub(super) enum ConflictMode {
     Linearizable,
 }
 
+/// What orders last-write-wins writes that wait for a majority.
+#[derive(ToSchema)]
+#[schema(rename_all = "snake_case")]
+pub(super) enum WriteOrder {
+    Quorum,
+    Clock,
+}
+
 #[derive(ToSchema)]
 pub(super) struct Keyspaces {
     keyspaces: Vec<Keyspace>,
@@ -358,6 +368,7 @@ pub(super) struct Keyspace {
     name: String,
     kind: String,
     conflict: ConflictMode,
+    order: WriteOrder,
     replication: u32,
     write: String,
     read: String,

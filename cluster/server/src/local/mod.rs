@@ -129,7 +129,8 @@ async fn open(directory: Option<&Path>, name: &str) -> Result<Arc<Database>, Str
     let address = config.nodes[&config.node].clone();
     let member = Member { address, disk: ids.next_u64().max(1), speaks: SPEAK_VERSION, ..Member::default() };
     let members = [(config.node, member)].into();
-    let founding = Founding { cluster: ids.next_u64().max(1), members, replication: 1, partitions: 1 };
+    let founding =
+        Founding { cluster: ids.next_u64().max(1), members, replication: 1, partitions: 1, follows_nodes: false };
     let node = Node::start_in_group(world, config, Some(&founding)).await;
     let node = node.map_err(|error| format!("cannot open the database {name}: {error}"))?;
     let group = node.group().expect("it has started in a group");

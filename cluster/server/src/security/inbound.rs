@@ -18,8 +18,9 @@ use stormglass_node::access::{AuditEvent, Credential, Origin, Policy, SecurityHo
 use stormglass_node::node::Node;
 use stormglass_node::outcome::Failure;
 use stormglass_node::world::real::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
-use stormglass_node::world::{ClientId, ClusterWorld, Peer};
+use stormglass_node::world::{ClientId, ClusterWorld, NodeId, Peer};
 
+use super::outbound::first_of;
 use super::plaintext::Plaintext;
 use super::{AuditLog, BearerToken, ClientSecurity, login};
 use crate::tls::{Chain, Tls, starts_tls};
@@ -27,7 +28,17 @@ use crate::tls::{Chain, Tls, starts_tls};
 /// How often a client's login looks whether the node has opened its data.
 const STARTUP_POLL: Duration = Duration::from_millis(20);
 
-type Authenticate = Arc<dyn Fn(&Origin) -> Result<(), Failure> + Send + Sync>;
+/// How often a connection with another node looks whether that node has been removed.
+const REVOCATION_POLL: Duration = Duration::from_millis(250);
+
+/// What a connection has proved.
+enum Proof {
+    Client(Origin),
+    /// With the time at which its certificate was issued.
+    Node(NodeId, u64),
+}
+
+type Authenticate = Arc<dyn Fn(&Proof) -> Result<(), Failure> + Send + Sync>;
 
 /// The security of one node.
 pub struct NodeSecurity {
@@ -37,7 +48,7 @@ pub struct NodeSecurity {
     pub(crate) plaintext: Plaintext,
     outbound: ClientSecurity,
     /// The node's check of a credential, while it is open.
-    authenticate: Mutex<Option<Authenticate>>,
+    authenticate: Arc<Mutex<Option<Authenticate>>>,
     /// Each connection holds its credential.
     clients: Mutex<BTreeMap<ClientId, Weak<Origin>>>,
     id_key: hmac::Key,
@@ -57,6 +68,22 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// `None` until the node has opened its data.
+fn check(authenticate: &Mutex<Option<Authenticate>>, proof: &Proof) -> Option<Result<(), Ending>> {
+    let authenticate = locked(authenticate).clone()?;
+    Some(authenticate(proof).map_err(|failure| Ending::refusing(&failure.into())))
+}
+
+/// Completes when a proof no longer holds.
+async fn revoked(authenticate: Arc<Mutex<Option<Authenticate>>>, proof: Proof) -> Ending {
+    loop {
+        tokio::time::sleep(REVOCATION_POLL).await;
+        if let Some(Err(ending)) = check(&authenticate, &proof) {
+            return ending;
+        }
+    }
+}
+
 impl NodeSecurity {
     /// `tls` must have been loaded for a node.
     pub fn new(tls: Arc<Tls>, policy: Policy, audit: AuditLog) -> Arc<Self> {
@@ -68,7 +95,7 @@ impl NodeSecurity {
             audit,
             plaintext: Plaintext::default(),
             outbound,
-            authenticate: Mutex::default(),
+            authenticate: Arc::default(),
             clients: Mutex::default(),
             id_key,
         })
@@ -83,7 +110,10 @@ impl NodeSecurity {
     pub fn attach<W: ClusterWorld>(self: &Arc<Self>, node: &Node<W>) -> Attached {
         node.secure(self.policy.clone(), self.clone());
         let node = node.clone();
-        *locked(&self.authenticate) = Some(Arc::new(move |origin| node.authenticate_from(origin, "connect").map(drop)));
+        *locked(&self.authenticate) = Some(Arc::new(move |proof| match proof {
+            Proof::Client(origin) => node.authenticate_from(origin, "connect").map(drop),
+            Proof::Node(peer, issued_micros) => node.authenticate_peer(*peer, *issued_micros),
+        }));
         Attached(self.clone())
     }
 
@@ -117,41 +147,42 @@ impl NodeSecurity {
         let (mut stream, chain) = self.tls.accept(stream).await.inspect_err(audited)?;
         let claimed = handshake.exchange(&mut stream).await?;
         let token = login::receive(&mut stream).await?;
-        let identified =
-            match self.identify(claimed, &chain, &token).inspect_err(audited).map(|it| Origin::new(it, from)) {
-                Ok(origin) => self.authenticate(&origin).await.map(|()| origin),
-                Err(ending) => Err(ending),
-            };
+        let identified = match self.identify(claimed, &chain, &token, from).inspect_err(audited) {
+            Ok(proof) => self.authenticate(&proof).await.map(|()| proof),
+            Err(ending) => Err(ending),
+        };
         login::send(&mut stream, &identified.as_ref().err().map(Ending::to_string).unwrap_or_default()).await?;
         let tls = self.tls.clone();
-        let origin = identified?;
-        Ok(match claimed {
-            Peer::Node(node) => Channel::new(stream, claimed, tls.distrusted(chain, Some(node))),
-            Peer::Client(id) => {
+        Ok(match (identified?, claimed) {
+            (Proof::Client(origin), Peer::Client(id)) => {
                 let (id, held) = self.register(id, origin);
                 Channel::new(stream, Peer::Client(id), async move { (tls.distrusted(chain, None).await, held).0 })
+            }
+            (proof, Peer::Node(node)) => {
+                let revoked = revoked(self.authenticate.clone(), proof);
+                Channel::new(stream, claimed, first_of(tls.distrusted(chain, Some(node)), revoked))
+            }
+            (Proof::Node(..), Peer::Client(_)) => {
+                unreachable!("only a peer that claims to be a node is checked as one")
             }
         })
     }
 
-    fn identify(&self, claimed: Peer, chain: &Chain, token: &str) -> Result<Credential, Ending> {
-        let credential = match claimed {
-            Peer::Node(node) => self.tls.trust().check_node(chain, node).map(|()| Credential::Node),
-            Peer::Client(_) if token.is_empty() => self.tls.trust().check_client(chain),
-            Peer::Client(_) => BearerToken::parse(token).map(|token| Credential::Token(token.digest().into())),
+    fn identify(&self, claimed: Peer, chain: &Chain, token: &str, from: SocketAddr) -> Result<Proof, Ending> {
+        let client = |credential| Proof::Client(Origin::new(credential, from));
+        let proof = match claimed {
+            Peer::Node(node) => self.tls.trust().check_node(chain, node).map(|issued| Proof::Node(node, issued)),
+            Peer::Client(_) if token.is_empty() => self.tls.trust().check_client(chain).map(client),
+            Peer::Client(_) => BearerToken::parse(token).map(|token| client(Credential::Token(token.digest().into()))),
         };
-        credential.map_err(Ending::unauthenticated)
+        proof.map_err(Ending::unauthenticated)
     }
 
-    /// The node checks each request too. This check keeps a connection without a valid credential from holding resources.
-    async fn authenticate(&self, origin: &Origin) -> Result<(), Ending> {
-        if origin.credential == Credential::Node {
-            return Ok(());
-        }
+    /// The node checks each request of a client too. This check keeps a connection without a valid credential from holding resources.
+    async fn authenticate(&self, proof: &Proof) -> Result<(), Ending> {
         loop {
-            let check = locked(&self.authenticate).clone();
-            match check {
-                Some(check) => return check(origin).map_err(|failure| Ending::refusing(&failure.into())),
+            match check(&self.authenticate, proof) {
+                Some(checked) => return checked,
                 None => tokio::time::sleep(STARTUP_POLL).await,
             }
         }
@@ -177,7 +208,12 @@ impl Guard for NodeSecurity {
     }
 
     fn connect<'a>(&'a self, address: &'a str, handshake: Handshake) -> Pending<'a, Result<Channel, Ending>> {
-        self.outbound.connect(address, handshake)
+        let admit = |node, issued_micros| {
+            let proof = Proof::Node(node, issued_micros);
+            check(&self.authenticate, &proof).unwrap_or(Ok(()))?;
+            Ok(revoked(self.authenticate.clone(), proof))
+        };
+        Box::pin(self.outbound.open(address, handshake, admit))
     }
 }
 

@@ -5,8 +5,8 @@
 use std::io;
 use std::sync::Arc;
 
-use stormglass_node::world::Peer;
 use stormglass_node::world::real::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
+use stormglass_node::world::{NodeId, Peer};
 use tokio::io::AsyncBufReadExt as _;
 
 use super::{BearerToken, login};
@@ -30,7 +30,13 @@ impl ClientSecurity {
         Self { tls, token: None, falls_back: is_permissive }
     }
 
-    async fn open(&self, address: &str, handshake: Handshake) -> Result<Channel, Ending> {
+    /// `admit` gets the node, and the time at which its certificate was issued. The future that it returns ends the connection.
+    pub(super) async fn open<Revoked: Future<Output = Ending> + Send + 'static>(
+        &self,
+        address: &str,
+        handshake: Handshake,
+        admit: impl FnOnce(NodeId, u64) -> Result<Revoked, Ending>,
+    ) -> Result<Channel, Ending> {
         let (mut stream, chain) = match self.tls.connect(handshake.open(address).await?).await {
             Ok(connected) => connected,
             Err(error) if !may_be_plaintext(&error) => return Err(Tls::ending(error)),
@@ -44,14 +50,23 @@ impl ClientSecurity {
         // In TLS 1.3, the refusal of a client certificate arrives with the first read.
         stream.fill_buf().await.map_err(Tls::ending)?;
         let peer @ Peer::Node(node) = handshake.exchange(&mut stream).await? else { return Err(Ending::BadGreeting) };
-        self.tls.trust().check_node(&chain, node).map_err(Ending::unauthenticated)?;
+        let revoked = admit(node, self.tls.trust().check_node(&chain, node).map_err(Ending::unauthenticated)?)?;
         login::send(&mut stream, self.token.as_ref().map_or("", BearerToken::reveal)).await?;
         match login::receive(&mut stream).await? {
             reason if reason.is_empty() => {
-                Ok(Channel::new(stream, peer, self.tls.clone().distrusted(chain, Some(node))))
+                Ok(Channel::new(stream, peer, first_of(self.tls.clone().distrusted(chain, Some(node)), revoked)))
             }
             reason => Err(Ending::refused_with(&reason)),
         }
+    }
+}
+
+/// The earlier of two reasons to end a connection.
+pub(super) async fn first_of(one: impl Future<Output = Ending>, other: impl Future<Output = Ending>) -> Ending {
+    tokio::select! {
+        biased;
+        ending = one => ending,
+        ending = other => ending,
     }
 }
 
@@ -67,6 +82,6 @@ impl Guard for ClientSecurity {
     }
 
     fn connect<'a>(&'a self, address: &'a str, handshake: Handshake) -> Pending<'a, Result<Channel, Ending>> {
-        Box::pin(self.open(address, handshake))
+        Box::pin(self.open(address, handshake, |_, _| Ok(std::future::pending())))
     }
 }

@@ -9,6 +9,26 @@ use rustls::pki_types::pem::PemObject as _;
 use stormglass_node::world::NodeId;
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 
+/// Certificates are backdated, for machines whose clocks are behind.
+pub(super) const BACKDATED: Duration = Duration::from_secs(3_600);
+
+/// Begins a serial number that has the time of issue, which tells a new certificate from one that was revoked a moment earlier.
+const SERIAL_PREFIX: &[u8] = b"SG";
+
+/// The serial number of a certificate that is issued now. `unique` is random.
+pub(super) fn serial_number(now: SystemTime, unique: &[u8]) -> Vec<u8> {
+    let micros = now.duration_since(SystemTime::UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64);
+    [SERIAL_PREFIX, &micros.to_be_bytes(), unique].concat()
+}
+
+fn issue_time(serial: &[u8], not_before_seconds: i64) -> u64 {
+    let not_before_seconds = u64::try_from(not_before_seconds).unwrap_or(0);
+    let stated = serial.strip_prefix(SERIAL_PREFIX).and_then(<[u8]>::first_chunk).copied().map(u64::from_be_bytes);
+    // Another authority's serial number may have the prefix by chance.
+    let is_plausible = |micros: &u64| micros / 1_000_000 == not_before_seconds + BACKDATED.as_secs();
+    stated.filter(is_plausible).unwrap_or(not_before_seconds.saturating_mul(1_000_000))
+}
+
 /// What a certificate says about its holder.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -17,6 +37,8 @@ pub struct CertificateInfo {
     pub name: String,
     /// Its DNS names, in lower case, and its IP addresses.
     pub hosts: Vec<String>,
+    /// When it was issued, in microseconds since 1970. Unless `stormglass cert` has issued it, that is the start of its validity.
+    pub issued_micros: u64,
     /// The end of its validity.
     pub expires: SystemTime,
     /// Whether it may sign certificates.
@@ -50,6 +72,7 @@ impl CertificateInfo {
         Ok(Self {
             name: name.to_string(),
             hosts: alternatives.iter().flat_map(|names| &names.value.general_names).filter_map(host).collect(),
+            issued_micros: issue_time(parsed.raw_serial(), parsed.validity().not_before.timestamp()),
             expires: SystemTime::UNIX_EPOCH + Duration::from_secs(seconds),
             is_authority: parsed.is_ca(),
         })

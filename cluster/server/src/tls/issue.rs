@@ -7,14 +7,12 @@ use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PublicKeyData as _,
 };
+use ring::rand::SystemRandom;
 use stormglass_node::access::check_principal_name;
 use stormglass_node::world::NodeId;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
-use super::certificate::{CertificateInfo, certificates_in, pem_text};
-
-/// Certificates are backdated, for machines whose clocks are behind.
-const BACKDATED: Duration = Duration::from_secs(3_600);
+use super::certificate::{BACKDATED, CertificateInfo, certificates_in, pem_text, serial_number};
 
 const VALIDITY_MAX: Duration = Duration::from_secs(100 * 365 * 24 * 3_600);
 
@@ -131,6 +129,9 @@ fn parameters(name: &str, hosts: Vec<String>, valid_for: Duration) -> Result<Cer
     let (mut parameters, now) = (CertificateParams::new(hosts).map_err(text)?, SystemTime::now());
     parameters.distinguished_name = DistinguishedName::new();
     parameters.distinguished_name.push(DnType::CommonName, name);
+    let unique: [u8; 8] =
+        ring::rand::generate(&SystemRandom::new()).map_err(|_| "the system has no randomness")?.expose();
+    parameters.serial_number = Some(serial_number(now, &unique).into());
     parameters.not_before = time::OffsetDateTime::from(now - BACKDATED);
     parameters.not_after = time::OffsetDateTime::from(now + valid_for);
     Ok(parameters)

@@ -107,8 +107,8 @@ impl Tls {
             let mut changed = pin!(self.changed.notified());
             changed.as_mut().enable();
             let trust = self.trust();
-            if let Err(reason) =
-                node.map_or_else(|| trust.check_client(&chain).map(drop), |node| trust.check_node(&chain, node))
+            if let Err(reason) = node
+                .map_or_else(|| trust.check_client(&chain).map(drop), |node| trust.check_node(&chain, node).map(drop))
             {
                 return Ending::unauthenticated(reason);
             }

@@ -97,14 +97,17 @@ impl Trust {
     }
 
     /// Checks that a chain is now valid for `node`.
-    pub(crate) fn check_node(&self, chain: &[CertificateDer<'_>], node: NodeId) -> Result<(), String> {
+    /// Returns when it was issued, in microseconds since 1970.
+    pub(crate) fn check_node(&self, chain: &[CertificateDer<'_>], node: NodeId) -> Result<u64, String> {
         let (own, intermediates) = chain.split_first().ok_or_else(|| format!("{node} presented no certificate"))?;
-        if !CertificateInfo::of(own)?.nodes().any(|named| named == node) {
+        let info = CertificateInfo::of(own)?;
+        if !info.nodes().any(|named| named == node) {
             return Err(format!(
                 "the certificate is not that of {node}: it needs the subject alternative name DNS:{node}"
             ));
         }
-        self.servers.verify(own, intermediates, UnixTime::now()).map_err(explain)
+        self.servers.verify(own, intermediates, UnixTime::now()).map_err(explain)?;
+        Ok(info.issued_micros)
     }
 
     /// Checks that a chain is now valid for a client, and returns what it proves.
@@ -113,7 +116,12 @@ impl Trust {
         self.clients.verify_client_cert(own, intermediates, UnixTime::now()).map_err(explain)?;
         let info = CertificateInfo::of(own)?;
         let is_node = info.nodes().next().is_some_and(|node| self.check_node(chain, node).is_ok());
-        Ok(if is_node { Credential::Node } else { Credential::Certificate(info.name.into()) })
+        let issued_micros = info.issued_micros;
+        Ok(if is_node {
+            Credential::NodeCertificate { nodes: info.nodes().collect(), issued_micros }
+        } else {
+            Credential::Certificate { name: info.name.into(), issued_micros }
+        })
     }
 }
 

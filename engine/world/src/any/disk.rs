@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::future::{map, pause, run_to_pause};
 use super::{AnyFile, BoxFuture, downcast};
-use crate::{Access, Directory, Disk, DiskError, Space};
+use crate::{Access, Directory, Disk, DiskError, FileBirth, Space};
 
 /// Makes a call now, and returns its future. That future borrows the disk and the paths for the shortest of their lifetimes, which a
 /// return type cannot name, so it is kept in an `async` block.
@@ -86,6 +86,10 @@ impl Disk for AnyDisk {
         call_now!(self.0.lock(path))
     }
 
+    fn birth(&self, path: &Path) -> impl Future<Output = Result<Option<FileBirth>, DiskError>> + Send {
+        call_now!(self.0.birth(path))
+    }
+
     #[inline]
     fn open_files_most(&self) -> Option<usize> {
         self.0.open_files_most()
@@ -105,6 +109,7 @@ trait DynDisk: Send + Sync {
     fn sync_dir<'a>(&'a self, path: &'a Path) -> BoxFuture<'a, Result<(), DiskError>>;
     fn space<'a>(&'a self, path: &'a Path) -> BoxFuture<'a, Result<Space, DiskError>>;
     fn lock<'a>(&'a self, path: &'a Path) -> BoxFuture<'a, Result<AnyLock, DiskError>>;
+    fn birth<'a>(&'a self, path: &'a Path) -> BoxFuture<'a, Result<Option<FileBirth>, DiskError>>;
     fn open_files_most(&self) -> Option<usize>;
 }
 
@@ -151,6 +156,10 @@ impl<D: Disk> DynDisk for D {
 
     fn lock<'a>(&'a self, path: &'a Path) -> BoxFuture<'a, Result<AnyLock, DiskError>> {
         map(Disk::lock(self, path), |result| result.map(|lock| AnyLock(Box::new(lock))))
+    }
+
+    fn birth<'a>(&'a self, path: &'a Path) -> BoxFuture<'a, Result<Option<FileBirth>, DiskError>> {
+        Box::pin(Disk::birth(self, path))
     }
 
     fn open_files_most(&self) -> Option<usize> {

@@ -62,8 +62,12 @@ fn asked(run: &CapRun) -> u64 {
 /// The main findings, computed from the cells.
 pub(super) fn findings(facts: &CapFacts) -> Vec<String> {
     let mut told = Vec::new();
-    let meet =
-        || facts.cells.iter().filter(|cell| cell.quorums_meet() && ![SKEWED, LOST_DISK].contains(&cell.fault.as_str()));
+    let meet = || {
+        facts
+            .cells
+            .iter()
+            .filter(|cell| cell.quorums_meet() && ![SKEWED, CLOCK_ORDER, LOST_DISK].contains(&cell.fault.as_str()))
+    };
     let examined: u64 = meet().flat_map(|cell| &cell.runs).map(|run| run.examined_whole).sum();
     let stale: u64 = meet().flat_map(|cell| &cell.runs).map(|run| run.stale_whole).sum();
     if examined > 0 {
@@ -99,7 +103,9 @@ fn loss_findings(facts: &CapFacts) -> Vec<String> {
         let group = match (cell.read.as_str(), cell.fault.as_str()) {
             ("registers" | "group", _) => "With linearizable keys",
             ("siblings", _) => "With siblings",
-            (_, SKEWED) => "With last-write-wins and skewed clocks",
+            (_, SKEWED) if cell.write_replicas == 1 => "With skewed clocks at W = one",
+            (_, SKEWED) => "With skewed clocks at a higher W",
+            (_, CLOCK_ORDER) => "With skewed clocks and `order: clock`",
             (_, LOST_DISK) if cell.write_replicas == 1 => "After a lost disk at W = one",
             (_, LOST_DISK) => "After a lost disk at a higher W",
             _ => "With last-write-wins, synchronized clocks and intact disks",
@@ -122,6 +128,9 @@ const LOST_DISK: &str = "lost-disk";
 
 /// The key of the clock skew fault.
 const SKEWED: &str = "skewed-clocks";
+
+/// The key of that fault in a keyspace that lets clocks order its writes.
+const CLOCK_ORDER: &str = "clock-order";
 
 fn under(facts: &CapFacts, cell: &CapCell) -> String {
     let fault = facts.faults.iter().find(|fault| fault.key == cell.fault);

@@ -7,8 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
+use axum::http::header::HOST;
+use axum::http::uri::Authority;
 use axum::http::{HeaderValue, Method, Request, StatusCode};
 use axum::response::{IntoResponse, Response};
+use cluster::access::can_be_rebound;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -67,6 +70,10 @@ async fn serve(mut stream: TcpStream, service: Arc<Service>) -> io::Result<()> {
 /// An error resets the connection.
 async fn answer(service: Arc<Service>, request: Request<Incoming>) -> io::Result<Response> {
     let (head, body) = request.into_parts();
+    let host = head.headers.get(HOST).map(|host| Authority::try_from(host.as_bytes()));
+    if host.is_some_and(|host| host.ok().is_none_or(|host| can_be_rebound(host.host()))) {
+        return Ok((StatusCode::MISDIRECTED_REQUEST, "unknown host: use localhost or 127.0.0.1").into_response());
+    }
     let path = head.uri.path();
     match head.method {
         _ if path != "/" && !path.starts_with("/storm/") => return Ok(StatusCode::NOT_FOUND.into_response()),

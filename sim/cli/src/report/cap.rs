@@ -35,9 +35,9 @@ const LINE_BYTES_MAX: u64 = 1 << 16;
     storm report cap --runs 10 --cells n3-quorum-quorum --cells flapping\n\n\
     With FILE, it compares the settings that suit that workload, in about a minute. Exit codes: 0 a setting meets the targets; 1 none \
     does; 2 invalid input; 3 environment failure; 4 undecided within --time or --runs.\n\n\
-    Without FILE, it surveys a built-in workload, which takes hours. A cell is named after N, R, W and its fault, as in n3-quorum-one-flapping. There are 240 cells. N is 3 or 5. R and W \
+    Without FILE, it surveys a built-in workload, which takes hours. A cell is named after N, R, W and its fault, as in n3-quorum-one-flapping. There are 258 cells. N is 3 or 5. R and W \
     are each one, quorum or all, or the pair is replaced by siblings, registers or group, as in n3-siblings-flapping. The \
-    faults are none, minority-cut-off, majority-split, one-way, flapping, slow-node, crash-loop, skewed-clocks, \
+    faults are none, minority-cut-off, majority-split, one-way, flapping, slow-node, crash-loop, skewed-clocks, clock-order, \
     moving-data and lost-disk. The same settings and seed give the same results on every machine, with any number of jobs.\n\n\
     Exit codes: 0 no cell contradicts theory; 1 a cell does; 2 invalid usage; 3 environment failure.")]
 pub(super) struct CapReport {
@@ -277,8 +277,8 @@ mod tests {
         let count = |words: &[&str]| {
             chosen(&words.iter().map(|word| (*word).to_string()).collect::<Vec<_>>()).map(|cells| cells.len())
         };
-        assert_eq!(count(&[]).ok(), Some(240));
-        assert_eq!(count(&["n3-quorum-quorum", "n5-one-one-none"]).ok(), Some(10 + 1));
+        assert_eq!(count(&[]).ok(), Some(258));
+        assert_eq!(count(&["n3-quorum-quorum", "n5-one-one-none"]).ok(), Some(11 + 1));
         assert!(count(&["n3", "nowhere"]).is_err_and(|failed| failed.code == 2 && failed.message.contains("nowhere")));
     }
 

@@ -49,7 +49,7 @@ fn the_staleness_curve_agrees_with_the_wars_model() {
     let text = "network: { latency: 50us }\ndisk: { latency: { median: 5ms, p99: 40ms } }\nworkload: { keys: 9 }";
     let file = WorkloadFile::parse("w.yaml", text).unwrap();
     let mut rng = Rng::from_seed(7);
-    let runs = if std::env::var_os("THOROUGH").is_some() { 20 } else { 3 };
+    let runs = if std::env::var_os("THOROUGH").is_some() { 20 } else { 5 };
     for (reads, writes) in [(1, 1), (1, 2), (2, 1)] {
         let quorums = Quorums { replication: 3, read: Level::Number(reads), write: Level::Number(writes) };
         let trials: Vec<Trial> =

@@ -5,8 +5,8 @@
 //!                                                               no stale reads: beyond the budget, not checked
 //! ```
 //!
-//! If the scenario has its own expectation for lost writes or stale reads, that is checked instead. With skewed clocks, last-write-wins
-//! can drop acknowledged writes without any damage, so those two guarantees are not checked here.
+//! If the scenario has its own expectation for lost writes or stale reads, that is checked instead. Where clocks order
+//! writes, skew can drop them without any damage, so those two guarantees are not checked here.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ pub(super) fn keep(
 ) -> ExpectationFact {
     let nodes = damaged(observed);
     let budget = plan.budget_with(&nodes);
-    let in_step = plan.clocks_in_step();
+    let in_step = plan.clocks_in_step() || plan.needs_no_clocks(&budget);
     let mut promises = Vec::new();
     let mut broken = Vec::new();
     let mut judge = |promised: bool, words: &'static str, anomaly: Option<String>| {
@@ -45,7 +45,7 @@ pub(super) fn keep(
         }
     };
     let first = |findings: &Findings| findings.anomalies.first().map(|anomaly| anomaly.explanation.clone());
-    let demands_losses = plan.bounds(Metric::LostWrites) || plan.bounds(Metric::EverLostWrites);
+    let demands_losses = plan.counts_losses();
     judge(budget.keeps_in(plan) && in_step && !demands_losses, "no lost writes", first(lost));
     let demands_stale = plan.bounds(Metric::StaleReads);
     judge(budget.is_fresh() && in_step && !demands_stale, "no stale reads", first(stale));
@@ -136,9 +136,11 @@ mod tests {
     }
 
     #[test]
-    fn explicit_expectations_are_not_checked_twice_and_skewed_clocks_void_the_guarantees() {
+    fn explicit_expectations_are_not_checked_twice_and_skew_excuses_only_writes_below_a_majority() {
         assert_eq!(held("expect: { lost_writes: '>= 1' }\n", &[]).1, Held::Yes);
-        assert_eq!(held("expect: { converged: true }\nclocks: [{ node: n1, skew: 1s }]\n", &[]).1, Held::Yes);
+        let skewed = "expect: { converged: true }\nclocks: [{ node: n1, skew: 1s }]\n";
+        assert_eq!(held(skewed, &[]).1, Held::No);
+        assert_eq!(held(&format!("{skewed}workload: {{ consistency: {{ write: one }} }}"), &[]).1, Held::Yes);
         assert_eq!(held("expect: { converged: true }\n", &[]).1, Held::No);
     }
 }

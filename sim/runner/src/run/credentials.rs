@@ -40,7 +40,7 @@ impl SecurityHooks for ByClientId {
             .filter(|token| *token < 1 << 24)
         {
             Some(token) => Credential::Token(digest(token).into()),
-            None => Credential::Certificate("root".into()),
+            None => Credential::Certificate { name: "root".into(), issued_micros: 0 },
         }
     }
 

@@ -157,7 +157,11 @@ impl Machines for Cluster {
         self.ledger.destroy(self, node, cause, || {
             self.power_loss(node);
             let disk = self.member(node).machine.disk();
-            (disk.copy(), disk.replace(new))
+            let replaced = (disk.copy(), disk.replace(new));
+            if new.is_some() && self.restores_files {
+                disk.copy_files();
+            }
+            replaced
         })
     }
 }

@@ -22,6 +22,9 @@ use crate::world::{NodeWorld, SimulatedNode};
 /// The port that nodes listen on at first.
 const PORT: u16 = 7_101;
 
+/// How far the ports of a host's second node are above those of its first.
+const SECOND_NODE_PORTS: u16 = 1_000;
+
 /// A node's address after `moves` address changes.
 pub(super) fn address(node: NodeId, moves: u16) -> String {
     format!("{node}:{}", PORT + moves)
@@ -58,6 +61,8 @@ pub(super) struct Slot {
     pub(super) moves: u16,
     /// Its address, in runs that route frames by address.
     pub(super) address: Option<String>,
+    /// Whether it advertises the host of n1, which gives both a zone.
+    pub(super) shares_host: bool,
     /// Whether its file lists no other node, as that of a node which began alone.
     pub(super) lists_only_itself: bool,
     /// Whether it recovers from disk failures by itself (`reopening.rs`).
@@ -120,7 +125,10 @@ impl Machine {
     /// Where its next process listens.
     pub(super) fn address(&self) -> String {
         let slot = self.lock();
-        slot.address.clone().unwrap_or_else(|| address(self.config.node, slot.moves))
+        slot.address.clone().unwrap_or_else(|| match slot.shares_host {
+            true => address(NodeId(1), SECOND_NODE_PORTS + slot.moves),
+            false => address(self.config.node, slot.moves),
+        })
     }
 
     /// Starts a process on this machine, which must have none.

@@ -26,7 +26,7 @@ use super::judge::{Judge, KnockOut};
 pub(super) use super::machine::EngineWrites;
 use super::machine::{Machine, address};
 use super::membership::Membership;
-use super::setup::{config, gc_grace, replication_of_others, set_up_network, settings};
+use super::setup::{config, gc_grace, others_follow_nodes, replication_of_others, set_up_network, settings};
 use super::workloads::{self, cells};
 use super::{cold, models, operators};
 use crate::check::soundness::NodeAtRest;
@@ -68,6 +68,8 @@ pub struct Cluster {
     pub(super) gc_grace: Duration,
     /// Whether some fault wipes or damages a disk, so that a rebuild may legitimately need `accept-loss`.
     pub(super) may_lose_disks: bool,
+    /// Whether an old disk comes back as a copy of its files, which a node can tell from a snapshot of the device.
+    pub(super) restores_files: bool,
     /// Whether synced data always survives, even with a power loss.
     keeps_what_is_synced: bool,
     /// The number of operator requests sent to the metadata group.
@@ -91,17 +93,19 @@ impl Cluster {
         set_up_network(simulator, plan);
         plan.buggify_sites.clone().into_iter().for_each(|sites| simulator.list_buggify_sites(sites));
         let (mut members, gc_grace) = (BTreeMap::new(), gc_grace(simulator, plan));
-        let replication = replication_of_others(simulator, plan);
+        let (replication, follows_nodes) =
+            (replication_of_others(simulator, plan), others_follow_nodes(simulator, plan));
         let newcomer = operators::newcomer(simulator, plan);
         for node in plan.cluster.nodes().chain(newcomer) {
             let machine = simulator.node(node, settings(plan, node));
-            let mut config = NodeConfig { replication, ..config(plan, node) };
+            let mut config = NodeConfig { replication, follows_nodes, ..config(plan, node) };
             let membership = if newcomer == Some(node) { Membership::Join } else { super::upgrades::membership(plan) };
             if membership == Membership::Join {
                 config.nodes = BTreeMap::from([(node, address(node, 0))]);
             }
             let (member, operator) = (Machine::new(machine, config, membership, gc_grace), plan.operator);
             member.lock().address = operator.uses_addresses().then(|| address(node, 0));
+            member.lock().shares_host = newcomer == Some(node) && simulator.rng("shared host").chance(1, 2);
             member.lock().request_memory = super::load::request_memory(plan, node);
             member.lock().reopens = operator.reopens;
             member.lock().is_secured = operator.access;
@@ -136,6 +140,7 @@ impl Cluster {
             survival,
             is_buggified: plan.cluster.buggify,
             gc_grace,
+            restores_files: plan.is_generated && simulator.rng("a copy of files").chance(1, 2),
             may_lose_disks: plan.faults.iter().any(|fault| fault.action.damage(synced).is_some()),
             keeps_what_is_synced: plan.faults.iter().all(|fault| fault.action.damage(synced).is_none()),
             requests: Arc::default(),

@@ -29,7 +29,7 @@ use super::workloads::values::key_name;
 use super::workloads::{self, AtRest, Operations, Read, Versions, Workload};
 use super::{Refusal, repair};
 use crate::check::convergence::{FinalRead, KeyAtRest};
-use crate::scenario::Scenario;
+use crate::scenario::{Check, Scenario};
 use crate::world::{ClientWorld, Simulator};
 
 /// Within this much virtual time after the workload's end the cluster must serve every key at `all`.
@@ -145,7 +145,8 @@ pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scen
         for key in restless {
             let (rows, unreadable) = rows(&readers.cluster, workload, key).await;
             // Unless a disk was damaged, a block that was quarantined after a failed read must become readable again.
-            let may_refuse = is_in_keyspace && readers.cluster.may_lose_disks;
+            let may_refuse =
+                is_in_keyspace && readers.cluster.may_lose_disks && !plan.expect.contains(&Check::Converged);
             let all_answer = may_refuse || unreadable.is_empty();
             let rests = all_answer && rows.values().all(|row| Some(row) == rows.values().next());
             if rests || late {

@@ -92,6 +92,12 @@ pub(super) fn replication_of_others(simulator: &Simulator, plan: &Scenario) -> u
     }
 }
 
+/// Whether that factor was never set, so that it follows the nodes while the workload runs.
+pub(super) fn others_follow_nodes(simulator: &Simulator, plan: &Scenario) -> bool {
+    let may_differ = plan.cluster.buggify && !workloads::of(plan).keyspace().is_empty();
+    may_differ && simulator.rng("others follow the nodes").chance(1, 2)
+}
+
 pub(super) fn config(plan: &Scenario, node: NodeId) -> NodeConfig {
     NodeConfig {
         node,
@@ -99,6 +105,7 @@ pub(super) fn config(plan: &Scenario, node: NodeId) -> NodeConfig {
         is_in_group: plan.cluster.metadata,
         nodes: plan.cluster.nodes().map(|node| (node, address(node, 0))).collect(),
         replication: usize::from(plan.cluster.replication),
+        follows_nodes: false,
         partitions: plan.cluster.partition_count,
         durability: match plan.cluster.durability {
             scenario::Durability::Always => engine::Durability::Always,

@@ -102,7 +102,7 @@ fn judge_findings(plan: &Scenario, observed: &Observed, index: &Index<'_>, found
     expectations.extend(plan.cluster.metadata.then(|| agree(observed)));
     let is_damaged = !budget::damaged(observed).is_empty();
     expectations.extend(plan.version.iter().map(|plan| upgrades::judge(plan, observed.cluster_version, is_damaged)));
-    expectations.push(rest(observed));
+    expectations.push(rest(observed, &found.convergence));
     expectations.extend(super::models::judge(plan, &observed.models));
     expectations.extend(observed.ruling.as_ref().map(super::judge::Ruling::fact));
     expectations.extend(observed.calm.as_ref().map(|calm| super::calm::judge(calm, observed.calm_successes)));
@@ -265,12 +265,7 @@ fn hold(check: &Check, context: &Context<'_>, anomalies: &mut Vec<AnomalyFact>) 
     Some(match check {
         Check::Bound(metric, is) => checks::judge(*metric, *is, context, anomalies),
         Check::Linearizable(demanded) => linearizability(*demanded, &found.linearizable),
-        Check::Converged => {
-            let findings = &found.convergence;
-            let converged = findings.anomalies.is_empty();
-            let held = held(findings.examined, converged);
-            fact("converged", "true".to_string(), converged.to_string(), findings.examined, held, findings)
-        }
+        Check::Converged => converged(observed, &found.convergence),
         Check::Availability { of, is } => requests::availability(of, *is, context, anomalies),
         Check::Latency { of, percentile_ppm, includes_failed, is } => {
             requests::latency(of, *percentile_ppm, *includes_failed, *is, context, anomalies)
@@ -278,6 +273,19 @@ fn hold(check: &Check, context: &Context<'_>, anomalies: &mut Vec<AnomalyFact>) 
         Check::Load(check) => observed.load_rows.iter().find(|row| row.name == check.key())?.clone(),
         Check::RecoversWithin { .. } => return super::liveness::judge(plan, observed, anomalies),
     })
+}
+
+/// Whether all replicas of every key are equal. One that does not answer is not.
+fn converged(observed: &Observed, findings: &Findings) -> ExpectationFact {
+    let differing = findings.anomalies.iter().map(|anomaly| anomaly.explanation.clone());
+    let silent = observed.refusals.iter().map(|refusal| format!("{} {}", refusal.node, refusal.reason));
+    let unread = observed.unsettled.iter().filter(|_| observed.at_rest.is_empty()).cloned();
+    let wrong: Vec<String> = differing.chain(silent).chain(unread).collect();
+    let mut fact = row("converged", "true", ["true", "false"], findings.examined, &wrong);
+    if wrong.is_empty() {
+        fact.held = held(findings.examined, true);
+    }
+    fact
 }
 
 /// The metadata Raft group's invariants: one leader per term, one state per log index.
@@ -368,22 +376,13 @@ fn patient(found: &Found) -> ExpectationFact {
     )
 }
 
-fn rest(observed: &Observed) -> ExpectationFact {
+fn rest(observed: &Observed, convergence: &Findings) -> ExpectationFact {
     let damaged = budget::damaged(observed);
     let is_unexplained = |refusal: &&Refusal| !damaged.contains_key(&refusal.node);
     let told = |refusal: &Refusal| format!("{} {}", refusal.node, refusal.reason);
     let mut restless = observed.unsettled.clone();
     restless.extend(observed.refusals.iter().filter(is_unexplained).map(told));
-    for (key, at_rest) in &observed.at_rest {
-        if at_rest.rows.values().any(|row| Some(row) != at_rest.rows.values().next()) {
-            restless.push(format!("the replicas of {key} still differ"));
-        }
-        for (node, read) in &at_rest.reads {
-            if let FinalRead::Failed(reason) = read {
-                restless.push(format!("{key} cannot be read at level `all` through {node}: {reason}"));
-            }
-        }
-    }
+    restless.extend(convergence.anomalies.iter().map(|anomaly| anomaly.explanation.clone()));
     let settled = restless.is_empty();
     let refusing: Vec<String> = observed.refusals.iter().map(|refusal| refusal.node.to_string()).collect();
     let rests = match (settled, refusing.is_empty()) {

@@ -170,18 +170,18 @@ mod tests {
             ("cluster: { gc_grace: 1s }", "four times"),
             ("buggify_sites: []", "buggify: true"),
             ("cluster: { buggify: true }\nbuggify_sites: [a replica answers lat]", "a replica answers late"),
-            ("keyspaces: [{ kind: lww }]", "metadata group"),
+            ("cluster: { metadata: false }\nkeyspaces: [{ kind: lww }]", "metadata group"),
             ("cluster: { metadata: true }\nkeyspaces: [{ kind: lww, replication: 4 }]", "exceeds the node count"),
             ("cluster: { metadata: true }\nkeyspaces: [{ replication: 1 }]", "kind"),
             ("cluster: { metadata: true }\noperator: { foreign_node: true }", "backups: true"),
-            ("models: [keys]", "metadata group"),
+            ("cluster: { metadata: false }\nmodels: [keys]", "metadata group"),
             ("components: [paxos]", "engine"),
-            ("operator: { clone: true }", "metadata group"),
+            ("cluster: { metadata: false }\noperator: { clone: true }", "metadata group"),
             (
                 "cluster: { metadata: true, nodes: 2, replication: 1 }\noperator: { swap_addresses: true }",
                 "three nodes",
             ),
-            ("operator: { accepts_loss: true }", "metadata group"),
+            ("cluster: { metadata: false }\noperator: { accepts_loss: true }", "metadata group"),
         ] {
             refused(lines, reason);
         }

@@ -10,6 +10,7 @@
 //!   N replicas, D of them damaged, F of those forgetful; writes wait for W, reads for R
 //!   no lost writes          D < W                  an acknowledging replica still has the write
 //!   no stale reads          F < R + W - N          every read reaches such a replica
+//!   any clocks              F < 2W - N              every write asks such a replica; otherwise both need accurate clocks
 //!   eventual availability   N - D >= max(R, W)
 //! ```
 //!
@@ -23,12 +24,13 @@
 use std::collections::BTreeMap;
 
 use cluster::coordinator::Level;
+use cluster::metadata::WriteOrder;
 use cluster::ring::Placement;
 use cluster::world::NodeId;
 
-use super::MetadataFault;
 use super::background::KeyspaceKind;
 use super::plan::{Durability, Scenario};
+use super::{MetadataFault, Metric};
 use crate::fault::{Circumstances, Damage, Fault, NodeChoice, Start, Victims};
 use crate::history::OperationKind;
 
@@ -180,7 +182,14 @@ impl Scenario {
         }
     }
 
-    /// Whether all clocks stay accurate throughout the run, which last-write-wins depends on.
+    /// Whether it has an expectation of its own for lost writes.
+    pub(crate) fn counts_losses(&self) -> bool {
+        [Metric::LostWrites, Metric::EverLostWrites, Metric::LostFinalWrites]
+            .into_iter()
+            .any(|metric| self.bounds(metric))
+    }
+
+    /// Whether all clocks stay accurate throughout the run.
     pub fn clocks_in_step(&self) -> bool {
         self.clocks.is_empty() && !self.faults.iter().any(|fault| fault.action.declaration().moves_clocks())
     }
@@ -194,9 +203,17 @@ impl Scenario {
         self.clocks_in_step() || (is_plain && self.faults.iter().all(|fault| is_ignored(&fault.action)))
     }
 
-    /// Whether conflict resolution is independent of clocks: siblings are kept, or writes go through consensus.
-    pub(crate) fn needs_no_clocks(&self) -> bool {
-        self.workload.target.uses_consensus() || self.workload.target.kind() == Some(KeyspaceKind::Siblings)
+    /// Whether a write supersedes all earlier ones whatever the clocks say: siblings are kept, writes go through consensus, or each
+    /// asks a replica that has kept the others.
+    pub(crate) fn needs_no_clocks(&self, budget: &Budget) -> bool {
+        let target = self.workload.target;
+        let levels = [self.workload.consistency.write, self.workload.consistency.delete];
+        let are_local = levels.contains(&Level::LocalQuorum) && !self.zones.is_empty();
+        let forgetful = if budget.keeps() { budget.forgetful } else { budget.damaged };
+        let writes_intersect = !are_local && forgetful + budget.copies < 2 * budget.write;
+        target.uses_consensus()
+            || target.kind() == Some(KeyspaceKind::Siblings)
+            || (self.cluster.order == WriteOrder::Quorum && writes_intersect)
     }
 }
 
@@ -232,6 +249,18 @@ mod tests {
     fn a_new_disk_forgets_nothing_where_it_is_filled_first() {
         promises("faults: [{ at: 1s, wipe: { node: n1 } }]", true, true, true);
         promises("cluster: { metadata: false }\nfaults: [{ at: 1s, wipe: { node: n1 } }]", true, false, true);
+    }
+
+    #[test]
+    fn clocks_matter_only_where_a_write_may_miss_the_one_before() {
+        let needs_clocks = |lines: &str| {
+            let plan = accepted(lines);
+            !plan.needs_no_clocks(&plan.budget())
+        };
+        assert!(!needs_clocks("faults: [{ at: 1s, wipe: { node: n1 } }]"));
+        assert!(needs_clocks("workload: { consistency: { read: all, write: one } }"));
+        assert!(needs_clocks("cluster: { order: clock }\nworkload: { target: keyspace }"));
+        assert!(needs_clocks("faults: [{ at: 1s, restore_backup: { node: n1, taken: 500ms } }]"));
     }
 
     #[test]

@@ -35,10 +35,12 @@ macro_rules! metrics {
 }
 
 metrics! {
-    /// Acknowledged writes and deletes that are missing after healing.
-    LostWrites = anomalies("lost_writes", &[Write]),
     /// Acknowledged writes and deletes that were lost at any time, even if their keys were written again.
+    LostWrites = anomalies("lost_writes", &[Write]),
+    /// Another name for `lost_writes`.
     EverLostWrites = anomalies("ever_lost_writes", &[Write]),
+    /// The last acknowledged writes and deletes of keys that are missing after healing.
+    LostFinalWrites = anomalies("lost_final_writes", &[Write]),
     /// Reads that returned a value older than a write acknowledged before they began.
     StaleReads = anomalies("stale_reads", &[Read, Write]),
     /// Deleted values that reappeared, in a read or in the final state.
@@ -189,7 +191,7 @@ mod tests {
         let window = Window { from_micros: 6_000_000, until_micros: 14_000_000 };
         let of = Selection { kind: Some(Read), during: Some(window), through: vec![NodeId(1), NodeId(2)] };
         let is = Comparison::parse("<= 30ms", Unit::Time).expect("a comparison");
-        let latency = Check::Latency { of, percentile_ppm: 999_000, includes_failed: false, is };
+        let latency = Check::Latency { of, percentile_ppm: 999_000, includes_failed: true, is };
         assert_eq!(latency.to_string(), "latency p99.9 of reads through n1 or n2 during 6s..14s: <= 30ms");
     }
 

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::coordinator::Level;
+use cluster::metadata::WriteOrder;
 use cluster::world::NodeId;
 use stormglass_harness::load::{LoadCheck, LoadPlan};
 
@@ -102,6 +103,8 @@ pub struct ClusterPlan {
     pub memory_bytes: u64,
     /// The compaction strategy.
     pub compaction: Compaction,
+    /// What orders the writes of the workload's keyspace.
+    pub order: WriteOrder,
     /// Whether a metadata Raft group manages placement. Otherwise placement is static.
     pub metadata: bool,
     /// Whether buggify is on: nodes take legal but unusual paths at sites and times chosen by the seed.

@@ -10,8 +10,8 @@
 //!                max_clock_offset: 500ms, timeout: 1s,                     # timeout: the coordinator's
 //!                wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144,
 //!                compaction: mixed | leveled | tiered | lazy_leveled,
-//!                metadata: false,                     # true: a metadata Raft group manages placement, settings and rebuilds;
-//!                                                     # on by default with `zones`, or with `wipe` or `unmount` on 3 or more nodes
+//!                order: quorum | clock,               # of the writes at a majority; `clock` requires `target: keyspace`
+//!                metadata: true,                      # false: a fixed ring without a metadata group, which `serve` never runs
 //!                zones: { n1: eu/a, n2: us/a },       # zone a of data centre eu, ...; requires `metadata`
 //!                buggify: false,                                           # true: nodes take legal but unusual paths
 //!                version: 2, upgrades: [{ at: 3s, to: 4 }],                # by default the latest version; requires `metadata`
@@ -94,6 +94,7 @@ pub(super) struct Cluster {
     pub(super) memtable_bytes: Option<Text>,
     pub(super) memory_bytes: Option<Text>,
     pub(super) compaction: Option<Text>,
+    pub(super) order: Option<Text>,
     pub(super) metadata: Option<Text>,
     pub(super) zones: Option<BTreeMap<String, Text>>,
     pub(super) buggify: Option<Text>,

@@ -88,6 +88,6 @@ mod tests {
         ] {
             refused(&format!("cluster: {{ metadata: true, {keys} }}\n{rest}"), reason);
         }
-        refused("cluster: { version: 3 }", "metadata group");
+        refused("cluster: { metadata: false, version: 3 }", "metadata group");
     }
 }

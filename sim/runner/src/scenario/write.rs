@@ -224,6 +224,7 @@ fn cluster(
         memtable_bytes,
         memory_bytes,
         compaction,
+        order,
         metadata,
         buggify,
     } = cluster;
@@ -252,6 +253,9 @@ fn cluster(
         field("metadata", metadata),
         field("buggify", buggify),
     ];
+    if *order == cluster::metadata::WriteOrder::Clock {
+        fields.push(field("order", "clock"));
+    }
     if let Some(VersionPlan { start, upgrades }) = version {
         fields.push(field("version", start));
         if !upgrades.is_empty() {
@@ -441,8 +445,8 @@ pub(super) fn check_lines(expectations: &[Check]) -> Vec<String> {
                     ppm => format!("p{}", decimal_text(u64::from(ppm), 10_000)),
                 };
                 let mut demand = vec![field("percentile", percentile), field("is", comparison(*is))];
-                if *includes_failed {
-                    demand.push(field("include_failed", true));
+                if !includes_failed {
+                    demand.push(field("include_failed", false));
                 }
                 latencies.push(map(selection(of).into_iter().chain(demand)));
             }

@@ -1,15 +1,16 @@
 //! Derives a generated scenario's expectations. Each is included only if the conditions that guarantee it hold.
 //!
 //! ```text
-//!   no lost writes      D < W replicas damaged                clocks in sync (otherwise last-write-wins drops some)
-//!   no stale reads      F < R + W - N replicas lose data      clocks in sync
+//!   no lost writes      D < W replicas damaged
+//!   no stale reads      F < R + W - N replicas lose data
 //!   linearizable        the same, and reads use a majority    (smaller reads do not write back, so during a write
 //!                                                             a later read may return an older value)
-//!   monotonic reads     as for linearizable, or as for no     clocks in sync (otherwise a long read may see a write
-//!                       lost writes with session tokens       timestamped before one that it missed)
-//!   read your writes    as for no lost writes, with tokens    clocks in sync
-//!   convergence         more than one node
+//!   monotonic reads     as for linearizable, or as for no lost writes with session tokens
+//!   read your writes    as for no lost writes, with tokens
+//!   convergence         more than one node, and no damage that may keep a replica from answering
 //! ```
+//!
+//! They hold under any clock fault if writes wait for a majority (F < 2W - N). Writes that clocks order need true time.
 //!
 //! The arithmetic is that of the fault budget (`scenario::budget`). The checks that apply to every run remain: no values that
 //! were never written, intact files, and quiescence after healing.
@@ -21,7 +22,7 @@ use super::agreement::is_recognisably_old_copy;
 use crate::history::OperationKind;
 use crate::scenario::{
     Budget, Check, Comparison, Coordinators, Durability, Fault, KeyspaceKind, Metric, NodeChoice, Operator, ReadBy,
-    Scenario, Unit, near_node,
+    Scenario, Unit, damage, near_node,
 };
 use crate::world::DiskFault;
 
@@ -85,16 +86,15 @@ pub(super) fn of(plan: &Scenario) -> Vec<Check> {
 
 fn guarantees(plan: &Scenario) -> Vec<Check> {
     let kind = plan.workload.target.kind();
+    // The check reads from two nodes. The row `comes to rest` compares the replicas that answer, whatever the damage.
+    let converges =
+        plan.cluster.node_count > 1 && plan.faults.iter().all(|fault| damage(plan, &fault.action).is_none());
     if kind.is_none() {
         // Each setting goes through Raft, so levels and clocks do not matter.
-        let mut strict = vec![Check::Bound(Metric::LostWrites, NONE)];
-        // Settings are not followed on the disks, so beyond the budget this check would be undecided.
-        if plan.budget().keeps() {
-            strict.push(Check::Bound(Metric::EverLostWrites, NONE));
-        }
-        strict.extend([Check::Bound(Metric::StaleReads, NONE), Check::Linearizable(true)]);
-        let converged = (plan.cluster.node_count > 1).then_some(Check::Converged);
-        return strict.into_iter().chain(converged).collect();
+        // Settings are not followed on the disks, so beyond the budget only their final values are decided.
+        let losses = if plan.budget().keeps() { Metric::LostWrites } else { Metric::LostFinalWrites };
+        let strict = [Check::Bound(losses, NONE), Check::Bound(Metric::StaleReads, NONE), Check::Linearizable(true)];
+        return strict.into_iter().chain(converges.then_some(Check::Converged)).collect();
     }
     // These reads return sets, not single values.
     let are_sets = matches!(kind, Some(KeyspaceKind::Siblings | KeyspaceKind::Wide));
@@ -102,7 +102,7 @@ fn guarantees(plan: &Scenario) -> Vec<Check> {
     let mut synced = plan.clone();
     synced.cluster.durability = Durability::Always;
     let budget = budget(if kind == Some(KeyspaceKind::Linearizable) { &synced } else { plan });
-    let in_step = plan.keeps_true_time() || plan.needs_no_clocks();
+    let in_step = plan.keeps_true_time() || plan.needs_no_clocks(&budget);
     let (keeps, fresh) = (budget.keeps_in(plan) && in_step, budget.is_fresh() && budget.keeps());
     let locally_fresh = keeps && budget.forgetful == 0 && local_quorums_intersect(plan);
     let majority = budget.copies / 2 + 1;
@@ -116,18 +116,15 @@ fn guarantees(plan: &Scenario) -> Vec<Check> {
     let acknowledges_unsynced = plan.cluster.durability != Durability::Always || fails_after_a_lie(plan);
     let hides_writes = acknowledges_unsynced && failing > 0 && failing + budget.damaged >= budget.write;
     let demands = [
-        (keeps, Check::Bound(Metric::LostWrites, NONE)),
-        (keeps && !hides_writes, Check::Bound(Metric::EverLostWrites, NONE)),
+        (keeps && !hides_writes, Check::Bound(Metric::LostWrites, NONE)),
+        (keeps && hides_writes, Check::Bound(Metric::LostFinalWrites, NONE)),
         ((fresh && in_step) || locally_fresh, Check::Bound(Metric::StaleReads, NONE)),
         (fresh && in_step && deletes && !are_cells, Check::Bound(Metric::Resurrections, NONE)),
         ((writes_back || (keeps && remembers)) && in_step && !are_sets, Check::Bound(Metric::MonotonicReads, NONE)),
         (writes_back && in_step && are_cells, Check::Bound(Metric::MonotonicReads, NONE)),
         (keeps && remembers && !are_sets, Check::Bound(Metric::ReadYourWrites, NONE)),
         (writes_back && in_step && !are_sets, Check::Linearizable(true)),
-        // The convergence check reads from two nodes.
-        (plan.cluster.node_count > 1, Check::Converged),
+        (converges, Check::Converged),
     ];
-    let promised: Vec<Check> = demands.into_iter().filter_map(|(holds, demand)| holds.then_some(demand)).collect();
-    // A scenario needs at least one expectation.
-    if promised.is_empty() { vec![Check::Converged] } else { promised }
+    demands.into_iter().filter_map(|(holds, demand)| holds.then_some(demand)).collect()
 }

@@ -98,6 +98,7 @@ pub fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
 fn complete(mut plan: Scenario) -> Scenario {
     agreement::keep_to_what_a_group_bears(&mut plan);
     versions::raise_to_safe(&mut plan);
+    setting::choose_order(&mut plan);
     // Time during which a machine is suspended does not count towards the revocation timeout.
     let freezes = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Freeze { .. }));
     plan.operator.access &= !freezes;

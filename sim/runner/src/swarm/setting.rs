@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::coordinator::Level;
 use cluster::limits::MAX_VALUE_BYTES;
+use cluster::metadata::WriteOrder;
 use cluster::world::NodeId;
 use engine::world::Rng;
 
@@ -65,6 +66,7 @@ fn cluster(rng: &mut Rng) -> ClusterPlan {
         memtable_bytes: one_of(rng, &[4 << 10, 8 << 10, 16 << 10, 16 << 10, 64 << 10, 1 << 20]),
         memory_bytes: 256 << 10,
         compaction: Compaction::Mixed,
+        order: WriteOrder::Quorum,
         metadata: false,
         buggify: rng.chance(1, 2),
     }
@@ -90,9 +92,9 @@ fn disk(cluster: &ClusterPlan, rng: &mut Rng) -> DiskPlan {
     }
 }
 
-/// Usually empty, because most guarantees require synchronized clocks.
+/// Usually empty, because a node with a wrong clock may refuse writes, and the checks of time need true clocks.
 fn clocks(cluster: &ClusterPlan, rng: &mut Rng) -> Vec<ClockPlan> {
-    if !rng.chance(1, 8) {
+    if !rng.chance(1, 6) {
         return Vec::new();
     }
     let wrong: Vec<NodeId> = cluster.nodes().filter(|_| rng.chance(1, 2)).collect();
@@ -175,6 +177,13 @@ pub(super) fn spread(plan: &mut Scenario, rng: &mut Rng) {
         let level = Level::LocalQuorum;
         plan.workload.consistency = PerKind { read: level, write: level, delete: level };
     }
+}
+
+/// Lets clocks order the writes of one in three keyspaces that can choose it.
+pub(super) fn choose_order(plan: &mut Scenario) {
+    let can_choose = plan.workload.target == WorkloadKind::Keyspace && plan.version.is_none();
+    let by_clock = can_choose && Rng::from_seed(plan.seed).fork("order").chance(1, 3);
+    plan.cluster.order = if by_clock { WriteOrder::Clock } else { WriteOrder::Quorum };
 }
 
 /// Quorums mostly, then the other corners of R + W > N, then anything.

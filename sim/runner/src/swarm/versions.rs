@@ -15,12 +15,12 @@ pub(super) fn draw(scenario: &mut Scenario, rng: &mut Rng) {
     }
     // Many scenarios rule out the oldest version, so it is tried more often.
     let later = rng.within(u64::from(OLDEST_CLUSTER_VERSION) + 1..u64::from(CLUSTER_VERSION)) as u32;
-    let start = if rng.chance(2, 3) { earliest_safe(scenario) } else { later };
+    let start = if rng.chance(1, 2) { earliest_safe(scenario) } else { later };
     // Most runs end at the latest version. Half of the versions on the way are skipped.
     let is_taken = |to: &u32| if *to == CLUSTER_VERSION { rng.chance(4, 5) } else { rng.chance(1, 2) };
     let mut versions: Vec<u32> = (start + 1..=CLUSTER_VERSION).filter(is_taken).collect();
     // Otherwise each new version would halve the runs that stay at the oldest.
-    if rng.fork("stays").chance(1, 10) {
+    if rng.fork("stays").chance(1, 7) {
         versions.clear();
     }
     let millis = scenario.workload.duration_micros / 1_000;

@@ -97,7 +97,10 @@
 "compaction: the inputs of a failed job are set aside": 1823
 "compaction: the inputs of a merge are removed": 8511
 "compaction: the oldest job report is dropped": 2692
+"coordinator: a bound of stamps does not serve": 1680
 "coordinator: a late read repair is sent": 439
+"coordinator: a question for stamps meets a newer epoch": 228
+"coordinator: a question for stamps times out": 1041
 "coordinator: a read meets a newer epoch": 255
 "coordinator: a read needs a larger reservation": 3082
 "coordinator: a read reply arrives after the deadline": 4
@@ -111,11 +114,13 @@
 "coordinator: a write times out": 2080
 "coordinator: a write-back meets a newer epoch": 55
 "coordinator: an operation restarts in a newer epoch": 3155
+"coordinator: further series of stamps are reserved": "One process must believe a forward step of its clock, stamp a write, and then believe the step back. None of 2,500 seeds did."
 "coordinator: writes share a frame": 3829
 "digests: a proposal leaves out a value": 1570
 "digests: a reply leaves out a value": 1727
 "digests: a reply leaves out the proposer's row": 4709
 "digests: an acceptor lacks a value": 1078
+"disk check: a copy of the files is accepted": 10
 "disk check: a new address is reported": 73
 "disk check: a rolled-back disk is replaced": 16
 "disk check: a witness contradicts the disk": 13
@@ -182,8 +187,10 @@
 "metadata: a member stops because its state diverged": "It needs a forked Raft log, and no generated scenario rolls back enough voters for that. `sim/tests/full_runs/forks.rs` does."
 "metadata: a move waits for the end of an overload": 22
 "metadata: a new disk joins the cluster": 708
+"metadata: a new member shares the zone of its host": 48
 "metadata: a placement is fetched from a peer": 366
 "metadata: a replica has caught up with its backlog": 81
+"metadata: a replication factor follows the nodes": 383
 "metadata: a reply from a replaced disk is ignored": "A reply must be in flight while its sender's disk is replaced and readmitted. A campaign of 10,000 seeds hits it up to three times, or not at all."
 "metadata: a request has an unknown outcome": 1267
 "metadata: a restart loads the state from the snapshot": 51
@@ -301,11 +308,11 @@
 "replica: a write arrives for a purged key": 33
 "replica: a write is below the GC watermark": "it is too rare: two campaigns counted 2 and 1 in 10,000 seeds"
 "replica: a write is too far ahead of the clock": 181
+"replica: a write waits for the ceiling of another": 523
 "replica: an epoch could not be stored": 139
 "replica: an unconfirmed disk refuses a request": 106
 "replica: another disk is registered for the node": 14
 "replica: storing an epoch times out": 12
-"replica: the newest write is ahead of the clock": "One process must believe a forward step of its clock, store a write, believe the step back, and then coordinate a write of cells. No campaign has drawn all four."
 "request: AwaitTransaction": 1957
 "request: BackupHold": 1968
 "request: BuildStatus": 4809
@@ -356,6 +363,7 @@
 "space: a write waits for the reserve": 18
 "space: the reserve cannot be filled": 109
 "space: the reserve is given up": 2996
+"startup: the data directory is a copy of files": 10
 "streaming: a completed catch-up is reported": 43
 "streaming: a completed fill is reported": 1159
 "streaming: a new epoch interrupts a transfer": 1448

@@ -98,6 +98,7 @@ fn describe_replica_request(request: &ReplicaRequest) -> (MessageKind, &'static 
         ReplicaRequest::Get(_) | ReplicaRequest::Vote(_) | ReplicaRequest::Claim(_) => {
             (MessageKind::ReplicaGet, "replica get")
         }
+        ReplicaRequest::StampBound => (MessageKind::ReplicaGet, "stamp bound"),
         ReplicaRequest::Probe => (MessageKind::ReplicaScan, "replica probe"),
         ReplicaRequest::Inquiry(_) => (MessageKind::ReplicaScan, "inquiry"),
         ReplicaRequest::Scan(_) => (MessageKind::ReplicaScan, "replica scan"),

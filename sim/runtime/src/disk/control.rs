@@ -130,6 +130,11 @@ impl DiskControl {
         lost
     }
 
+    /// Makes every file a new one with the same content, as copying them does. A snapshot of the device keeps them.
+    pub fn copy_files(&self) {
+        self.shared.lock().seat_mut(self.seat).files.times_copied += 1;
+    }
+
     /// When the last call that began on a slowed disk completes, which may be after the slowdown has ended.
     #[doc(hidden)]
     pub fn slowed_until_micros(&self) -> u64 {

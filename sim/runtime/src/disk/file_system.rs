@@ -57,6 +57,8 @@ pub(crate) struct FileSystem {
     pub(super) faults: Faults,
     pub(super) recording: Option<Recording>,
     pub(super) ghosts: Ghosts,
+    /// How often all files were replaced by copies of them.
+    pub(super) times_copied: u64,
 }
 
 impl FileSystem {
@@ -78,6 +80,7 @@ impl FileSystem {
             faults: Faults::default(),
             recording: None,
             ghosts,
+            times_copied: 0,
         }
     }
 

@@ -79,6 +79,8 @@ pub enum Condition {
     CrashLoop,
     /// Clocks differ, within what the cluster tolerates.
     SkewedClocks,
+    /// The same, in a keyspace that lets clocks order its writes.
+    ClockOrder,
     /// The cluster has an extra node, and one node's data is moved away and back.
     MovingData,
     /// One node is cut off for a moment, and then restarts with an empty disk.
@@ -87,7 +89,7 @@ pub enum Condition {
 
 impl Condition {
     /// All of them, in the order of the report.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::None,
         Self::MinorityCutOff,
         Self::MajoritySplit,
@@ -96,6 +98,7 @@ impl Condition {
         Self::SlowNode,
         Self::CrashLoop,
         Self::SkewedClocks,
+        Self::ClockOrder,
         Self::MovingData,
         Self::LostDisk,
     ];
@@ -111,6 +114,7 @@ impl Condition {
             Self::SlowNode => "slow-node",
             Self::CrashLoop => "crash-loop",
             Self::SkewedClocks => "skewed-clocks",
+            Self::ClockOrder => "clock-order",
             Self::MovingData => "moving-data",
             Self::LostDisk => "lost-disk",
         }
@@ -186,8 +190,9 @@ impl Case {
                 for read in LEVELS {
                     rows.extend(LEVELS.map(|write| Self { nodes, read, write, fault, keys: Keys::Rows }));
                 }
-                for keys in [Keys::Siblings, Keys::Registers, Keys::Settings] {
-                    others.push(Self { nodes, read: Level::Quorum, write: Level::Quorum, fault, keys });
+                if fault != Condition::ClockOrder {
+                    let at_quorum = |keys| Self { nodes, read: Level::Quorum, write: Level::Quorum, fault, keys };
+                    others.extend([Keys::Siblings, Keys::Registers, Keys::Settings].map(at_quorum));
                 }
             }
         }
@@ -211,8 +216,8 @@ impl Case {
     pub(super) fn may_lose_writes(&self) -> bool {
         let (_, write) = self.replicas();
         match self.fault {
-            Condition::SkewedClocks => self.keys == Keys::Rows,
-            Condition::LostDisk => write == 1,
+            Condition::ClockOrder => true,
+            Condition::SkewedClocks | Condition::LostDisk => write == 1,
             _ => false,
         }
     }
@@ -241,7 +246,11 @@ impl Case {
     pub fn struck(&self) -> Vec<usize> {
         let nodes = usize::from(self.nodes);
         match self.fault {
-            Condition::None | Condition::MajoritySplit | Condition::SkewedClocks | Condition::MovingData => Vec::new(),
+            Condition::None
+            | Condition::MajoritySplit
+            | Condition::SkewedClocks
+            | Condition::ClockOrder
+            | Condition::MovingData => Vec::new(),
             Condition::MinorityCutOff | Condition::OneWay | Condition::Flapping => {
                 (0..nodes - majority(nodes)).collect()
             }
@@ -256,7 +265,10 @@ impl Case {
         let sign = if self.quorums_meet() { ">" } else { "<=" };
         let clients = 10 * nodes;
         let members = nodes + u16::from(*fault == Condition::MovingData);
-        let target = keys.target();
+        let (target, order) = match fault {
+            Condition::ClockOrder => ("keyspace", "clock"),
+            _ => (keys.target(), "quorum"),
+        };
         let (duration, rate) = (time_text(settings.duration_micros), Settings::RATE);
         let mut text = format!(
             "name: CAP cell {self}\n\
@@ -264,14 +276,14 @@ impl Case {
              One cell of the CAP report. N is {nodes}, reads ask {read_replicas} and writes {write_replicas} replicas, \
              and R + W {sign} N.\n\
              seed: {}\n\
-             cluster: {{ nodes: {members}, replication: {nodes}, partitions: 64, metadata: true, durability: always,\n  \
+             cluster: {{ nodes: {members}, replication: {nodes}, partitions: 64, order: {order}, durability: always,\n  \
              timeout: 1s, max_clock_offset: 500ms, memtable_bytes: 64MiB, memory_bytes: 256MiB, compaction: leveled }}\n\
              operator: {{ backups: false, reopens: true }}\n\
              network: {{ latency: {{ median: 1ms, p99: 10ms }} }}\n\
              disk: {{ latency: {{ median: 80us, p99: 2ms }} }}\n",
             self.seed(settings, run)
         );
-        if *fault == Condition::SkewedClocks {
+        if matches!(fault, Condition::SkewedClocks | Condition::ClockOrder) {
             text.push_str(&self.clocks());
         }
         text.push_str(&format!(
@@ -295,7 +307,7 @@ impl Case {
             text.push_str("  stale_reads: 0\n");
         }
         if !self.may_lose_writes() {
-            text.push_str("  lost_writes: 0\n  ever_lost_writes: 0\n");
+            text.push_str("  lost_writes: 0\n");
         }
         text.push_str("  converged: true\nat_least: { read: 0, write: 0 }\n");
         text
@@ -327,7 +339,7 @@ impl Case {
         let all: Vec<usize> = (0..usize::from(self.nodes)).collect();
         let (one, others) = (names(&all[..1]), names(&all[1..]));
         match self.fault {
-            Condition::None | Condition::SkewedClocks => String::new(),
+            Condition::None | Condition::SkewedClocks | Condition::ClockOrder => String::new(),
             Condition::MinorityCutOff | Condition::MajoritySplit => {
                 format!("  - {{ at: {at}, for: {lasts}, partition: [{}] }}\n", sides(&self.sides()))
             }
@@ -383,7 +395,7 @@ mod tests {
     #[test]
     fn every_cell_is_a_scenario_with_the_settings_of_the_cell() {
         let cells = Case::all();
-        assert_eq!(cells.len(), 2 * (9 + 3) * 10);
+        assert_eq!(cells.len(), 2 * ((9 + 3) * 10 + 9));
         for duration_micros in [Settings::DURATION_MICROS_MIN, 10_000_000] {
             for cell in &cells {
                 let settings = Settings { seed: 1, duration_micros };
@@ -392,9 +404,9 @@ mod tests {
                 assert_eq!((plan.cluster.node_count, plan.cluster.replication), (cell.nodes + more, cell.nodes));
                 assert_eq!((plan.workload.consistency.read, plan.workload.consistency.write), (cell.read, cell.write));
                 assert_eq!((plan.seed, plan.workload.duration_micros), (cell.seed(&settings, 3), duration_micros));
-                let quiet = matches!(cell.fault, Condition::None | Condition::SkewedClocks);
-                assert_eq!(plan.faults.is_empty(), quiet, "{cell}");
-                assert_eq!(plan.clocks.is_empty(), cell.fault != Condition::SkewedClocks, "{cell}");
+                let is_skewed = matches!(cell.fault, Condition::SkewedClocks | Condition::ClockOrder);
+                assert_eq!(plan.faults.is_empty(), is_skewed || cell.fault == Condition::None, "{cell}");
+                assert_eq!(plan.clocks.is_empty(), !is_skewed, "{cell}");
                 assert_eq!(
                     plan.workload.target.uses_consensus(),
                     matches!(cell.keys, Keys::Registers | Keys::Settings)
@@ -408,7 +420,7 @@ mod tests {
     fn cells_have_names_and_seeds_of_their_own() {
         let names: BTreeSet<String> = Case::all().iter().map(Case::to_string).collect();
         let seeds: BTreeSet<u64> = Case::all().iter().map(|cell| cell.seed(&SETTINGS, 0)).collect();
-        assert_eq!((names.len(), seeds.len()), (240, 180));
+        assert_eq!((names.len(), seeds.len()), (258, 198));
         assert!(names.contains("n5-quorum-one-flapping"), "{names:?}");
     }
 

@@ -266,7 +266,7 @@ mod tests {
     #[test]
     fn the_released_cells_are_those_without_a_lost_disk() {
         let mut expected = Case::all();
-        expected.retain(|case| case.fault != Condition::LostDisk);
+        expected.retain(|case| ![Condition::LostDisk, Condition::ClockOrder].contains(&case.fault));
         assert_eq!(working(&surveyed()), expected);
         assert_eq!((cells().len(), expected.len()), (162, 216));
     }

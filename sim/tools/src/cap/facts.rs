@@ -107,8 +107,16 @@ fn words(fault: Condition) -> CapFault {
             "With clocks 400 ms apart",
             ["", ""],
             "Clocks are alternately 200 ms behind and ahead for the whole run, and the last node's is correct. This \
-             is within the maximum clock offset. Every coordinator is a replica, and timestamps a write above those \
-             that it has received, so a cluster with more nodes than replicas loses more.",
+             is within the maximum clock offset. A write at `quorum` or `all` first asks the replicas for their highest \
+             timestamp. Clocks order the writes at `one`.",
+        ),
+        Condition::ClockOrder => (
+            "clock order",
+            "With clocks 400 ms apart that order all writes",
+            ["", ""],
+            "The same clocks, in a keyspace with `order: clock`, which saves each write a round trip. Every coordinator \
+             is a replica, and timestamps a write above those that it has received, so a cluster with more nodes than \
+             replicas loses more.",
         ),
         Condition::MovingData => (
             "moving data",

@@ -5,13 +5,13 @@
 //!   counted          ╰─ 100 ms ─ operations invoked here ─ 560 ms ─╯   the margins exclude operations that span an edge
 //! ```
 //!
-//! Stale reads and lost writes are those of `stale_reads` and `ever_lost_writes`, over the whole run.
+//! Stale reads and lost writes are those of `stale_reads` and `lost_writes`, over the whole run.
 
 use std::collections::BTreeMap;
 
 use reports::cap::{AGE_CLASSES, CapRun, age_class};
 
-use super::cell::{Case, Settings};
+use super::cell::{Case, Keys, Settings};
 use crate::check::{Findings, Phase};
 use crate::history::{History, Operation, OperationKind};
 use crate::run::Measured;
@@ -25,7 +25,8 @@ const MARGIN_MICROS: u64 = 100_000;
 /// replicas up to an eighth later.
 const HEDGE_MICROS: u64 = 460_000;
 
-/// Extra end margin for consensus operations. They wait until the client timeout instead of failing, and succeed once the fault heals.
+/// Extra end margin for consensus operations, and for writes that ask for stamps. They repeat their questions until the timeout, and
+/// succeed once the fault heals.
 const PATIENCE_MICROS: u64 = 1_000_000;
 
 impl Case {
@@ -43,7 +44,8 @@ impl Case {
 fn of_observations(cell: &Case, settings: &Settings, run: &Measured, plan: &Scenario) -> CapRun {
     let Measured { seen, declined, stale_reads, ever_lost_writes } = run;
     let fault = settings.fault_micros();
-    let waits_micros = if plan.workload.target.uses_consensus() { PATIENCE_MICROS } else { HEDGE_MICROS };
+    let is_patient = plan.workload.target.uses_consensus() || (cell.keys == Keys::Rows && cell.replicas().1 > 1);
+    let waits_micros = if is_patient { PATIENCE_MICROS } else { HEDGE_MICROS };
     let (from_micros, until_micros) = (fault.start + MARGIN_MICROS, fault.end - MARGIN_MICROS - waits_micros);
     let window = Phase { name: String::new(), from_micros, until_micros };
     let counted = seen.history.operations.iter().filter(|operation| window.contains(operation.invoked_micros));

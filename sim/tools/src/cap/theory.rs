@@ -4,7 +4,7 @@
 //! | property | when | why |
 //! |---|---|---|
 //! | no stale read | R + W > N, and no write may be lost | read and write quorums intersect (Gifford 1979) |
-//! | no acknowledged write lost | clocks synchronized, and W > 1 if a disk is lost | writes are durable before acknowledgement, and timestamps follow real time |
+//! | no acknowledged write lost | W > 1 if a disk is lost or clocks differ, which must not order the writes | writes are durable before acknowledgement, and timestamps follow real time (Lynch and Shvartsman 1997) |
 //! | unavailable | on a side with fewer replicas than the level requires | a coordinator must not count unreachable replicas |
 //! | available | on a side with enough replicas | the partition does not affect its quorum |
 //! | stale reads at most C(N - W, R) / C(N, R) | no fault, R + W <= N | PBS (Bailis et al. 2012), equation 1 |
@@ -15,6 +15,7 @@
 //! clock skew. Compare-and-set keys and group settings need not always be available: contended writes retry, and clients wait during a
 //! leader election.
 
+use cluster::coordinator::Level;
 use reports::cap::{AGE_CLASSES, AGE_EDGES_MICROS, CapRun, TheoryFact};
 use reports::statistics::share;
 
@@ -29,8 +30,11 @@ const SPREAD_MICROS: u64 = 100_000;
 
 /// The properties that apply to a cell, and whether its runs satisfy them.
 pub(super) fn theory(cell: &Case, runs: &[CapRun]) -> Vec<TheoryFact> {
-    let ordering =
-        if cell.keys == Keys::Rows { "clocks are synchronized" } else { "ordering does not depend on clocks" };
+    let ordering = if cell.write == Level::ONE || cell.fault == Condition::ClockOrder {
+        "clocks are synchronized"
+    } else {
+        "ordering does not depend on clocks"
+    };
     let mut facts = vec![rest(runs)];
     let (read, write) = cell.replicas();
     let nodes = usize::from(cell.nodes);
@@ -91,7 +95,7 @@ fn answers(cell: &Case, runs: &[CapRun], only_unavailable: bool) -> Vec<TheoryFa
             let others: Vec<usize> = (0..nodes).filter(|node| !struck.contains(node)).collect();
             vec![(others.clone(), others.len(), false)]
         }
-        Condition::Flapping | Condition::SkewedClocks => Vec::new(),
+        Condition::Flapping | Condition::SkewedClocks | Condition::ClockOrder => Vec::new(),
     };
     for (side, hears, hears_no_others) in groups {
         for (kind, required) in [("read", read), ("write", write)] {
@@ -209,9 +213,10 @@ mod tests {
     }
 
     #[test]
-    fn skewed_clocks_and_quorums_that_do_not_meet_are_free_to_be_stale() {
+    fn clock_order_and_quorums_that_do_not_meet_are_free_to_be_stale() {
         let stale = CapRun { stale: 9, stale_whole: 9, lost: 3, ..run() };
-        assert!(contradicted(&cell(Level::Quorum, Level::Quorum, Condition::SkewedClocks), stale.clone()).is_empty());
+        assert!(contradicted(&cell(Level::Quorum, Level::Quorum, Condition::ClockOrder), stale.clone()).is_empty());
+        assert_eq!(contradicted(&cell(Level::Quorum, Level::Quorum, Condition::SkewedClocks), stale.clone()).len(), 2);
         let weak = CapRun { lost: 0, reads: vec![(50, 50); 3], writes: vec![(50, 50); 3], ..stale };
         assert!(contradicted(&cell(Level::ONE, Level::ONE, Condition::MinorityCutOff), weak).is_empty());
     }

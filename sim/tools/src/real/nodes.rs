@@ -178,6 +178,7 @@ impl Nodes {
             cluster: self.world.rng("cluster").next_u64().max(1),
             members,
             replication: usize::from(plan.cluster.replication),
+            follows_nodes: false,
             partitions: plan.cluster.partition_count,
         };
         for node in self.all() {

@@ -23,7 +23,7 @@ use stormglass_world::{Clock, Instant, Limit, World, probe};
 use super::SchemaVersions;
 use crate::api::{MigrationReport, Unconverted};
 use crate::context::{Access, NodeContext, Route};
-use crate::coordinator::{Level, Listed, Listing};
+use crate::coordinator::{Level, Listed, Listing, Versioned};
 use crate::data_model::{Definition, Rules};
 use crate::interceptor::WorkerKind;
 use crate::limits::MAX_TIMEOUT_MICROS;
@@ -241,7 +241,7 @@ impl Backfill {
         let republishes =
             feed.is_some_and(|feed| migration.is_undone || feed.reversed_migration == Some(migration.number));
         let mut old = Vec::new();
-        for (key, (document, _)) in rows {
+        for (key, Versioned { value: document, .. }) in rows {
             match versions.migrate(&document) {
                 Ok(None) if !(republishes && versions.other_form(&document).is_some()) => {}
                 Ok(_) => old.push(key),

@@ -17,7 +17,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::api::GetReply;
 use crate::context::{NodeContext, Outcome, Target};
-use crate::coordinator::{Listed, Listing, RUN_ROWS_MIN};
+use crate::coordinator::{Listed, Listing, RUN_ROWS_MIN, Versioned};
 use crate::replication::{self, Read};
 use crate::versioning::{ReadRow, Stamp};
 
@@ -79,7 +79,7 @@ impl StaleReads {
         if let Some(own) = &own
             && own.rows.iter().all(|(key, row)| self.is_committed(keyspace, key, row))
         {
-            let live = own.rows.iter().filter_map(|(key, row)| Some((key.clone(), (row.tagged()?, row.version()))));
+            let live = own.rows.iter().filter_map(|(key, row)| Some((key.clone(), Versioned::of(row)?)));
             let page =
                 Listed { rows: live.collect(), next: own.next.clone(), nodes: 1, sent: own.rows.len(), read_again: 0 };
             // A quorum can skip a long run of tombstones, which one replica would have to page through each time.
@@ -96,7 +96,9 @@ impl StaleReads {
         }
         let outcome = replication::scan(context, target, listing).await;
         let Ok(page) = &outcome.completed.result else { return outcome };
-        page.rows.iter().for_each(|(key, (value, version))| self.remember(keyspace, key, *version, Some(&value.value)));
+        page.rows.iter().for_each(|(key, Versioned { value, version, .. })| {
+            self.remember(keyspace, key, *version, Some(&value.value))
+        });
         // A page has no tombstones. One that was here before it stands for a committed state, if the page has passed its key.
         let tombstones = own.iter().flat_map(|own| &own.rows).filter(|(_, row)| row.row.value.is_none());
         for (key, row) in tombstones.filter(|(key, _)| listing.by.is_none() && listing.covers(key, page.next.as_ref()))

@@ -13,10 +13,15 @@ use bytes::Bytes;
 pub(crate) use self::read::{CellsFound, read_cells, read_local};
 pub(crate) use self::reclaim::CellReclaimer;
 use super::Registration;
-use crate::cells::{Deleted, Layout, NotACell, Retention, Scopes, row_of};
+use crate::Feature;
+use crate::cells::{Deleted, Layout, NotACell, Retention, Scopes, Selection, row_of};
 use crate::data_model::DataModel;
+use crate::limits::MAX_SCAN_ROWS;
+use crate::message::{CellsRequest, ReplicaRequest};
 use crate::metadata::Kind;
 use crate::outcome::{Error, ErrorCode};
+use crate::ring::Placement;
+use crate::wire::ReplicaCells;
 
 pub(super) const REGISTRATION: Registration = Registration::new(Kind::WIDE, |kind, history| {
     let layout = if let Kind::Wide(layout) = kind { layout.clone() } else { Layout::default() };
@@ -49,6 +54,15 @@ impl DataModel for Retention {
         }
         marks.retain(|mark| mark < key);
         marks
+    }
+
+    /// A page of cells begins with the tombstones that cover its start.
+    fn stamps_request(&self, key: &Bytes, from: Bytes, placement: &Placement) -> ReplicaRequest {
+        let until = Scopes::of(key).end_of_covered(key);
+        let selection = Some(Selection { from, until, limit: MAX_SCAN_ROWS as u32, ..Selection::default() });
+        let partition = Some(u32::from(placement.partition_of(key).0));
+        let read = ReplicaCells { selection, partition, now_micros: 0, whole: true };
+        ReplicaRequest::Cells(Box::new(CellsRequest { read, omits_values: placement.supports(Feature::CellKeys) }))
     }
 
     fn hot_key(&self, key: &Bytes) -> Bytes {

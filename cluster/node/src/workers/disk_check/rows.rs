@@ -47,10 +47,15 @@ impl DiskCheck {
             let status = self.group.view().status.clone();
             silent = self.silent_witnesses(&status).await;
             if self.context.witness.is_contradicted() {
-                return self.rebuild_in_place(disk).await;
+                return self.rebuild_in_place(disk, "was rolled back; it lacks").await;
             }
-            if status.voters.iter().filter(|voter| !silent.contains(voter)).count() < majority(status.voters.len()) {
+            if status.voters.iter().filter(|voter| !silent.contains(voter)).count() < majority(status.voters.len())
+                || !self.has_witnesses_of_copy(&status)
+            {
                 return false;
+            }
+            if self.is_copy_in_doubt(&status) {
+                return self.rebuild_in_place(disk, "was copied from a node that had not shut down; it may lack").await;
             }
         }
         if self.context.witness.own().runs.trim() {
@@ -62,7 +67,7 @@ impl DiskCheck {
     }
 
     /// Returns false if it must be retried.
-    async fn rebuild_in_place(&mut self, disk: u64) -> bool {
+    async fn rebuild_in_place(&mut self, disk: u64, finding: &str) -> bool {
         let former = self.ids.next_u64();
         let command = Command::DiskRolledBack { node: self.context.config.node, disk, former };
         let answer = self.group.execute(Request::Change(command), (former, 1), REQUEST_TIMEOUT).await;
@@ -75,7 +80,7 @@ impl DiskCheck {
             self.context.sleep(POLL).await;
         }
         tracing::warn!(
-            "the data directory was rolled back; it lacks writes that it acknowledged, and is rebuilt from the other replicas"
+            "the data directory {finding} writes that it acknowledged, and is rebuilt from the other replicas"
         );
         self.renew(disk).await;
         true
@@ -85,6 +90,7 @@ impl DiskCheck {
     pub(super) async fn renew(&mut self, disk: u64) {
         self.context.witness.own().renew(disk, self.ids.next_u64());
         publish_run(&self.context).await;
+        self.accept_files().await;
     }
 
     /// Whether this process may act as the member. An outdated copy at another address than the recorded one may not.

@@ -27,6 +27,9 @@ use crate::world::{NodeWorld, SimulatedTask, Survival};
 /// Within this much virtual time a restored cluster must serve every key, and be backed up again.
 const REST_MICROS: u64 = 60_000_000;
 
+/// Longer than restored nodes take to form a cluster.
+const MIXTURE_MICROS: u64 = 5_000_000;
+
 /// The maximum number of workload keys read back after a restore.
 const KEYS_MOST: u32 = 64;
 
@@ -41,6 +44,8 @@ pub(in crate::run) struct Restored {
     pub(super) cold: Vec<FinalValues>,
     pub(super) read_micros: u64,
     pub(super) failures: Vec<String>,
+    /// Whether the nodes got parts of different backups, and have refused to form a cluster.
+    pub(super) is_refused_mixture: bool,
 }
 
 /// Restores a backup into a new cluster, if the old one `rests` and has a backup that no fault may have damaged.
@@ -65,17 +70,6 @@ pub(in crate::run) async fn restore(
         restored.failures.push(failure);
     }
     restored
-}
-
-/// Whether two backups agree on the partition owners, and on the replication factor of each keyspace that both have. A fixed ring has
-/// no manifests.
-fn have_same_replicas(one: Option<&Manifest>, other: Option<&Manifest>) -> bool {
-    let (Some(one), Some(other)) = (one, other) else { return one.is_none() && other.is_none() };
-    let has_new_factor = one.coverage.iter().any(|group| {
-        let differing = other.coverage.iter().filter(|theirs| theirs.replication != group.replication);
-        differing.flat_map(|theirs| &theirs.keyspaces).any(|name| group.keyspaces.contains(name))
-    });
-    one.owners == other.owners && !has_new_factor
 }
 
 impl Keeper {
@@ -138,6 +132,10 @@ impl Keeper {
             machines.insert(node, restored);
         }
         machines.values().for_each(Machine::start);
+        if self.plan.cluster.metadata && chosen.values().min() != chosen.values().max() {
+            restored.is_refused_mixture = true;
+            return self.expect_no_cluster().await;
+        }
         if self.rng.chance(1, 3) {
             self.simulator.sleep_micros(self.rng.within(0..4_000_000)).await;
             let node = *self.rng.pick(&nodes).expect("a cluster has nodes");
@@ -211,6 +209,23 @@ impl Keeper {
         Ok(())
     }
 
+    /// Nodes that were restored from different backups must serve nothing, and say why.
+    async fn expect_no_cluster(&mut self) -> Result<(), String> {
+        let keyspace = workloads::of(&self.plan).keyspace();
+        let deadline = self.simulator.now_micros() + REST_MICROS;
+        loop {
+            self.simulator.sleep_micros(MIXTURE_MICROS).await;
+            match self.read((keyspace, 0), 0).await {
+                Ok(_) => return Err("parts of different backups have formed a cluster".to_string()),
+                Err(reason) if reason.contains("different backups") => return Ok(()),
+                Err(reason) if self.simulator.now_micros() >= deadline => {
+                    return Err(format!("the refusal of a mixture does not name its cause: {reason}"));
+                }
+                Err(_) => {}
+            }
+        }
+    }
+
     /// Where a backup left out most replicas of a partition, their rebuilds wait for `accept-loss`.
     async fn accept_losses(&mut self, machines: &BTreeMap<NodeId, Machine>) {
         let deadline = self.simulator.now_micros() + REST_MICROS;
@@ -254,8 +269,7 @@ impl Keeper {
         }
     }
 
-    /// Picks a backup that excluded nodes, the latest common to all nodes, or a random one per node. Only backups with the same
-    /// replicas are mixed: one from before a partition arrived and one from after it left would contain no copy of it.
+    /// Picks a backup that excluded nodes, the latest common to all nodes, or a random one per node.
     async fn choose(&mut self, nodes: &[NodeId], wants_latest: bool) -> Result<BTreeMap<NodeId, u32>, String> {
         let mut found = BTreeMap::new();
         for node in nodes {
@@ -273,18 +287,15 @@ impl Keeper {
         let is_full = |number: &u32| self.made.get(number).map_or(!self.has_lost_backups, |made| !is_partial(made));
         found.values_mut().for_each(|backups| backups.retain(|number, _| is_full(number)));
         let is_common = |(number, _): &(&u32, _)| found.values().all(|backups| backups.contains_key(number));
-        let Some((latest, manifest)) = found.values().next().and_then(|backups| backups.iter().rev().find(is_common))
-        else {
+        let Some((latest, _)) = found.values().next().and_then(|backups| backups.iter().rev().find(is_common)) else {
             return Ok(BTreeMap::new());
         };
-        let are_apart =
-            !self.cluster.forgets_deletions() && self.rng.chance(1, 2) && !wants_latest && !self.aims_at_transactions;
+        // A fixed ring serves a mixture, and must then bring no deleted key back.
+        let may_mix = self.plan.cluster.metadata || !self.cluster.forgets_deletions();
+        let are_apart = may_mix && self.rng.chance(1, 4) && !wants_latest && !self.aims_at_transactions;
         let choose = |(node, backups): (&NodeId, &BTreeMap<u32, Option<Manifest>>)| {
-            let fits = backups.iter().filter(|(number, of)| {
-                have_same_replicas(of.as_ref(), manifest.as_ref()) && (are_apart || *number == latest)
-            });
-            let numbers: BTreeSet<u32> = fits.map(|(number, _)| *number).collect();
-            (*node, self.rng.pick(&Vec::from_iter(numbers)).copied().unwrap_or(*latest))
+            let numbers: Vec<u32> = backups.keys().copied().filter(|number| are_apart || number == latest).collect();
+            (*node, self.rng.pick(&numbers).copied().unwrap_or(*latest))
         };
         Ok(found.iter().map(choose).collect())
     }

@@ -10,7 +10,7 @@ use crate::check::{AnomalyKind, Index, lost_writes};
 use crate::history::{History, Operation, Outcome};
 use crate::run::workloads;
 use crate::run::{Observed, budget};
-use crate::scenario::{Metric, Scenario};
+use crate::scenario::Scenario;
 
 /// The reason given to operations that overlap the backup, which may or may not contain them.
 const LATER: &str = "it completed after the backup started";
@@ -60,7 +60,10 @@ fn lost_cold_writes(observed: &Observed) -> Vec<String> {
 
 /// The verdict row for the restore; `None` if nothing was restored, unless the scenario asks for backups.
 pub(in crate::run) fn judge(plan: &Scenario, observed: &Observed) -> Option<ExpectationFact> {
-    let Restored { numbers, made, values, cold, read_micros, failures } = &observed.restored;
+    let Restored { numbers, made, values, cold, read_micros, failures, is_refused_mixture } = &observed.restored;
+    if *is_refused_mixture {
+        return Some(crate::run::verdict::row("backup", "a mixture is refused", ["refused", "wrong"], 1, failures));
+    }
     if numbers.is_empty() && failures.is_empty() {
         return (plan.operator.backups == Some(true)).then(|| ExpectationFact {
             name: "backup".to_string(),
@@ -77,14 +80,13 @@ pub(in crate::run) fn judge(plan: &Scenario, observed: &Observed) -> Option<Expe
         Some(sets) => (sets.lost, sets.phantom),
         None => (lost_writes::check(&Index::of(&history), values, *read_micros), Default::default()),
     };
-    // With skewed clocks, the last write may not win.
-    let in_step = plan.clocks_in_step() || plan.needs_no_clocks();
     let levels = plan.workload.consistency;
     let is_covered =
         [levels.write, levels.delete].into_iter().all(|level| made.covers(workloads::of(plan).keyspace(), level));
     let budget = plan.budget_with(&budget::damaged(observed));
+    let in_step = plan.clocks_in_step() || plan.needs_no_clocks(&budget);
     // The damage does not show whether a rollback is detectable, but the plan's expectations do.
-    let counts_losses = plan.bounds(Metric::LostWrites);
+    let counts_losses = plan.counts_losses();
     let keeps = (budget.keeps_in(plan) || (counts_losses && budget.keeps())) && in_step && is_covered;
     // A cell that outlives its deletion is reported as a stale read: that is a lost delete.
     let is_wrong = |kind: AnomalyKind| keeps || !matches!(kind, AnomalyKind::LostWrite | AnomalyKind::StaleRead);

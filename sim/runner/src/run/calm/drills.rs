@@ -37,6 +37,7 @@ enum Drill {
     SlowNode,
     FeedLimits,
     Minority,
+    StampBound,
     FirstGroup,
     BitRot,
     Clock,
@@ -50,6 +51,7 @@ fn drill_of(worker: WorkerKind) -> Option<Drill> {
         Backfill | Builder | IndexBuilder => None,
         // Without these a node does not become ready, or a move does not end.
         DiskCheck | EpochKeeper | PrincipalCheck | Streaming => None,
+        StampBoundScan => Some(Drill::StampBound),
         MarkExchange | MarkWriter => Some(Drill::Marks),
         DroppedKeyspaces | SpaceReclaimer => Some(Drill::Drop),
         FailureDetector | HintWriter | HintReplay => Some(Drill::Outage),
@@ -96,6 +98,7 @@ pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
             (Drill::SlowNode, Some(other)) if drilled.members.len() > 2 => drilled.slow_node(other).await,
             (Drill::FeedLimits, _) if is_current => drilled.feed_limits().await,
             (Drill::Minority, Some(other)) if is_current && drilled.members.len() > 2 => drilled.minority(other).await,
+            (Drill::StampBound, _) if is_current => drilled.stamp_bound().await,
             (Drill::Retention, _) => drilled.retention().await,
             (Drill::BitRot, Some(_)) => drilled.bit_rot().await,
             _ => Ok(()),
@@ -197,6 +200,14 @@ impl Drilled<'_, '_> {
         let before = stored().await;
         self.calm.session.client_of(owner, &self.keyspace).put("k", "v").await?;
         self.calm.within(2, "a witness stores a new mark", async || stored().await != before).await
+    }
+
+    /// A disk without a ceiling gets one from a scan of its rows.
+    async fn stamp_bound(&mut self) -> Outcome {
+        let node = self.calm.node(self.node)?;
+        self.calm
+            .within(5, "it has a ceiling of its stamps", async || system_record(&node, "ceiling").await.is_some())
+            .await
     }
 
     async fn drop_keyspace(&mut self) -> Outcome {

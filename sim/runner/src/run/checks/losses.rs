@@ -1,19 +1,9 @@
-//! The two counts of lost writes: those that the final reads miss, and those that were lost at any time.
+//! The count of the writes that were lost at any time.
 //!
-//! Each says what it has not counted.
+//! It says what it has not counted.
 
 use super::super::{budget, ledger};
 use super::{Context, Measurement};
-
-pub(super) fn at_the_end(Context { found, .. }: &Context<'_>) -> Measurement {
-    let mut measured = Measurement::of_reported(&found.lost_writes);
-    let ever = found.ever_lost_writes.anomalies.len();
-    if ever > found.lost_writes.anomalies.len() {
-        measured.caveat =
-            format!("warning: it examines only the final values; `ever_lost_writes` counts {ever} in this run");
-    }
-    measured
-}
 
 pub(super) fn at_any_time(Context { plan, observed, found, .. }: &Context<'_>) -> Measurement {
     let mut measured = Measurement::of_reported(&found.ever_lost_writes);

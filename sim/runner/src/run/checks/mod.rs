@@ -33,8 +33,8 @@ pub(super) struct Context<'r> {
 fn measure(metric: Metric, context: &Context<'_>) -> Measurement {
     let Context { observed, index, found, .. } = *context;
     match metric {
-        Metric::LostWrites => losses::at_the_end(context),
-        Metric::EverLostWrites => losses::at_any_time(context),
+        Metric::LostWrites | Metric::EverLostWrites => losses::at_any_time(context),
+        Metric::LostFinalWrites => Measurement::of_reported(&found.lost_writes),
         Metric::StaleReads => Measurement::of_reported(&found.stale),
         Metric::Resurrections => Measurement::of_reported(&found.resurrections),
         Metric::MonotonicReads => Measurement::of_reported(&found.sessions.monotonic_reads),

@@ -78,29 +78,27 @@ pub(in crate::run) fn latency(
     };
     let mut all = selected(of, context);
     all.sort_by_key(|operation| took(operation));
-    let mut counted = all.clone();
-    counted.retain(|operation| includes_failed || operation.outcome.is_ok());
-    let decisive = nearest_rank(&counted, percentile_ppm);
+    let successful: Vec<&Operation> = all.iter().copied().filter(|operation| operation.outcome.is_ok()).collect();
+    let counted = if includes_failed { &all } else { &successful };
+    // Quick refusals must not make the answers look faster.
+    let decisive = [counted, &successful].into_iter().filter_map(|sorted| nearest_rank(sorted, percentile_ppm));
+    let decisive = decisive.max_by_key(|operation| took(operation));
     let micros = decisive.map_or(0, took);
-    let micros_of_all = nearest_rank(&all, percentile_ppm).map_or(0, took);
-    let held = held(counted.len() as u64, is.holds(micros));
+    let held = match held(counted.len() as u64, is.holds(micros)) {
+        Held::Yes if successful.is_empty() => Held::Vacuous,
+        held => held,
+    };
     let mut note = String::new();
     if let Some(slow) = decisive.filter(|_| held == Held::No && micros >= is.bound) {
         note = format!("a client waited {} for the {}", time_text(micros), describe(slow));
         anomalies.push(anomaly("slow request", slow, &note));
-    } else if held != Held::No && micros_of_all > micros && !is.holds(micros_of_all) {
-        note = format!(
-            "warning: it leaves out {} requests that failed; with `include_failed: true` it is {}",
-            all.len() - counted.len(),
-            time_text(micros_of_all)
-        );
     }
     let percentile = match percentile_ppm {
         WHOLE_PPM => "max".to_string(),
         ppm => format!("p{}", share_text(ppm).trim_end_matches('%')),
     };
     ExpectationFact {
-        name: format!("latency {percentile}{of}{}", if includes_failed { ", failed ones too" } else { "" }),
+        name: format!("latency {percentile}{of}{}", if includes_failed { "" } else { ", successful ones only" }),
         demanded: is.to_string(),
         observed: if counted.is_empty() { "none".to_string() } else { time_text(micros) },
         examined: counted.len() as u64,

@@ -230,7 +230,11 @@ impl Drill<'_> {
         for (node, snapshot) in victims.iter().copied().zip(snapshots) {
             self.stop(node).await;
             self.note(format!("{node} is rolled back"));
-            self.cluster.member(node).machine.disk().replace(Some(&snapshot));
+            let disk = self.cluster.member(node).machine.disk();
+            disk.replace(Some(&snapshot));
+            if self.cluster.restores_files {
+                disk.copy_files();
+            }
             self.start(node);
         }
         self.wait(WITNESS_MICROS).await?;

@@ -53,6 +53,10 @@ impl Drill<'_> {
         let member = Member { address, disk: status.disk, speaks: status.speaks, ..Member::default() };
         let members = BTreeMap::from([(node, member)]);
         self.note(format!("init at {node}"));
-        self.ask(node, Request::Bootstrap(Founding { cluster: 1, members, replication: 1, partitions: 4 })).await;
+        self.ask(
+            node,
+            Request::Bootstrap(Founding { cluster: 1, members, replication: 1, partitions: 4, follows_nodes: false }),
+        )
+        .await;
     }
 }

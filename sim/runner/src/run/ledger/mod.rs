@@ -25,7 +25,7 @@ use self::rows::{Reader, Rows, View};
 pub(super) use self::stores::{StoreWatch, Stores};
 use super::Observed;
 use super::workloads::cells;
-use crate::check::ledger::{Balance, Cause, KeyState, Ledger, Losses, Model, Sources};
+use crate::check::ledger::{Balance, Cause, Clocks, KeyState, Ledger, Losses, Model, Sources};
 use crate::check::lost_writes::FinalValues;
 use crate::history::{History, Operation};
 use crate::scenario::{Durability, KeyspaceKind, Scenario};
@@ -33,13 +33,20 @@ use crate::scenario::{Durability, KeyspaceKind, Scenario};
 /// The name of the row in the verdict.
 pub(super) const NAME: &str = "durability";
 
+/// The clock errors that may reorder the workload's writes.
+fn ordering_clocks<'o>(plan: &Scenario, observed: &'o Observed) -> &'o Clocks {
+    static NO_ERRORS: Clocks = Clocks(Vec::new());
+    let budget = plan.budget_with(&super::budget::damaged(observed));
+    if plan.needs_no_clocks(&budget) { &NO_ERRORS } else { &observed.evidence.clocks }
+}
+
 /// Prepares the count of the workload's lost writes. In `history`, a declined compare-and-set is a read.
 pub(super) fn losses<'o>(plan: &Scenario, observed: &'o Observed, history: &'o History) -> Losses<'o> {
     Losses::new(Sources {
         model: plan.workload.target.kind().map_or(Model::Linearizable, model_of),
         history,
         rewrites: &observed.rewrites,
-        clocks: &observed.evidence.clocks,
+        clocks: ordering_clocks(plan, observed),
         versions: &observed.versions,
         logs: &observed.stores.logs,
     })
@@ -79,7 +86,10 @@ pub(super) fn check(
     }
     let mut ledgers: Vec<Ledger<'_>> = keyspaces
         .iter()
-        .map(|(model, _, history, _)| Ledger::new(*model, history, &observed.rewrites, &evidence.clocks))
+        .map(|(model, cold_replication, history, _)| {
+            let clocks = if cold_replication.is_some() { &evidence.clocks } else { ordering_clocks(plan, observed) };
+            Ledger::new(*model, history, &observed.rewrites, clocks)
+        })
         .collect();
     let promised = if plan.cluster.durability == Durability::Always { View::Synced } else { View::Written };
     let mut reader = Reader::new(plan, promised, &observed.stores.engine_keys);

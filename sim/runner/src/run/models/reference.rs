@@ -344,10 +344,11 @@ impl Operation {
                     }
                     if definition.is_linearizable || definition.has_true_clocks {
                         rows.push(after);
-                    } else if !item.is_write() || before.version > returned.version {
-                        // With wrong clocks a later write can lose, and an expired value can return.
+                    } else if !item.is_write() {
+                        // With wrong clocks an expired value can return.
                         rows.push(before.clone());
-                    } else {
+                    } else if before.version <= returned.version {
+                        // A write of unknown outcome may have a higher timestamp, and take effect later.
                         rows.push(after);
                         rows.extend(stored.filter(|row| row.version.is_none()).cloned());
                     }

@@ -308,7 +308,8 @@ pub(super) fn create_keyspace(plan: &Scenario, name: String, kind: KeyspaceKind,
         KeyspaceKind::Siblings => Conflict::Siblings,
         KeyspaceKind::Linearizable | KeyspaceKind::Document => Conflict::Linearizable,
     };
-    let keyspace = Keyspace { replication, conflict, ..Keyspace::default() };
+    let order = if name == of(plan).keyspace() { plan.cluster.order } else { Default::default() };
+    let keyspace = Keyspace { replication, conflict, order, ..Keyspace::default() };
     let kind = match kind {
         KeyspaceKind::Document => Kind::Document,
         KeyspaceKind::Wide => Kind::Wide(cells::layout(plan.cluster.partition_count)),

@@ -266,7 +266,7 @@ impl Expectation {
             Self::Converged => Check::Converged,
             Self::Availability { of, is } => Check::Availability { of, is },
             Self::Latency { of, percentile_ppm, is } => {
-                Check::Latency { of, percentile_ppm, includes_failed: false, is }
+                Check::Latency { of, percentile_ppm, includes_failed: true, is }
             }
         }
     }
@@ -287,7 +287,7 @@ impl Expectation {
             Check::Linearizable(is) => Self::Linearizable(is),
             Check::Converged => Self::Converged,
             Check::Availability { of, is } => Self::Availability { of, is },
-            Check::Latency { of, percentile_ppm, includes_failed: false, is } => {
+            Check::Latency { of, percentile_ppm, includes_failed: true, is } => {
                 Self::Latency { of, percentile_ppm, is }
             }
             _ => return None,

@@ -14,6 +14,7 @@ use super::Validator;
 use super::truth;
 use crate::yaml::{Contradiction, FieldPath, Flaw, Latency, Member, node_name, units, word};
 use ::cluster::config::{MEMTABLE_BYTES_MIN, WAL_SEGMENT_BYTES_MIN};
+use ::cluster::metadata::WriteOrder;
 use ::cluster::ring::is_zone_name;
 use ::cluster::world::NodeId;
 
@@ -38,6 +39,7 @@ const COMPACTIONS: [(&str, Compaction); 4] = [
     ("tiered", Compaction::Tiered),
     ("lazy_leveled", Compaction::LazyLeveled),
 ];
+const ORDERS: [(&str, WriteOrder); 2] = [("quorum", WriteOrder::Quorum), ("clock", WriteOrder::Clock)];
 const NETWORK_LATENCY_DEFAULT: Latency = Latency { median_micros: 1_000, p99_micros: 5_000 };
 const DISK_LATENCY_DEFAULT: Latency = Latency { median_micros: 80, p99_micros: 2_000 };
 
@@ -70,7 +72,8 @@ impl Validator {
             memtable_bytes: self.value(&raw.memtable_bytes, MEMTABLE_BYTES_DEFAULT, size(MEMTABLE_BYTES)),
             memory_bytes: self.value(&raw.memory_bytes, MEMORY_BYTES_DEFAULT, size(MEMTABLE_BYTES)),
             compaction: self.value(&raw.compaction, Compaction::Mixed, |text| word(text, &COMPACTIONS)),
-            metadata: self.value(&raw.metadata, raw.zones.is_some(), truth),
+            order: self.value(&raw.order, WriteOrder::Quorum, |text| word(text, &ORDERS)),
+            metadata: self.value(&raw.metadata, true, truth),
             buggify: self.value(&raw.buggify, false, truth),
         }
     }

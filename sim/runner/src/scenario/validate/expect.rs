@@ -116,7 +116,7 @@ impl Validator {
         self.refuse_if_missing(&raw.percentile, path, "percentile", purpose);
         let of = self.selection(&raw.kind, &raw.during, &raw.through, path, mix);
         let percentile = self.optional(&raw.percentile, units::percentile);
-        let includes_failed = self.optional(&raw.include_failed, truth).unwrap_or(false);
+        let includes_failed = self.optional(&raw.include_failed, truth).unwrap_or(true);
         let is = self.comparison_required(&raw.is, Unit::Time, path)?;
         Some(Check::Latency { of, percentile_ppm: percentile?, includes_failed, is })
     }

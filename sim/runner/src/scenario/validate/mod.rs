@@ -13,17 +13,16 @@ mod workload;
 
 use std::ops::{Deref, DerefMut};
 
+use ::cluster::metadata::WriteOrder;
+
 use super::compat::{has_generated_name, is_reserved_text};
 use super::plan::Scenario;
 use super::version::required_features;
 use super::workload::Window;
-use super::{Check, KeyspaceKind, raw};
+use super::{Check, KeyspaceKind, WorkloadKind, raw};
 use crate::history::OperationKind;
 use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Note, Text, units, word};
 pub(super) use expect::checks_of;
-
-/// The minimum cluster size at which the metadata Raft group survives a lost disk.
-const GROUP_OUTLIVES_A_DISK: u16 = 3;
 
 const NAME_PURPOSE: &str = "the property or bug that the scenario demonstrates, as a sentence";
 const ABOUT_PURPOSE: &str = "a description of the scenario, in a few sentences";
@@ -42,7 +41,7 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     let is_generated = checker.value(&raw.generated, has_generated_name(&name), truth);
     let seed = checker.value(&raw.seed, 1, |text| units::whole_number(text, 0, u64::MAX));
 
-    let mut cluster = checker.cluster(&raw.cluster.clone().unwrap_or_default());
+    let cluster = checker.cluster(&raw.cluster.clone().unwrap_or_default());
     let raw_workload = raw.workload.clone().unwrap_or_default();
     checker.has_metadata = cluster.metadata;
     let mut workload = checker.workload(&raw_workload, cluster.replication, cluster.node_count);
@@ -57,11 +56,6 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     let clocks = checker.clocks(raw.clocks.as_deref().unwrap_or_default());
     let faults = checker.faults(raw.faults.as_deref().unwrap_or_default());
     checker.known_probes(&faults);
-    let says_it = raw.cluster.as_ref().is_some_and(|cluster| cluster.metadata.is_some());
-    if !says_it && cluster.node_count >= GROUP_OUTLIVES_A_DISK {
-        // With static membership, a wiped disk is indistinguishable from a new cluster.
-        cluster.metadata |= faults.iter().any(|fault| fault.action.loses_a_disk());
-    }
     let gc_grace_micros = raw.cluster.as_ref().and_then(|raw| checker.gc_grace(&raw.gc_grace, &cluster));
     let buggify_sites = raw.buggify_sites.as_ref().map(|sites| checker.buggify_sites(sites, &cluster));
     let keyspaces = checker.cold_keyspaces(raw.keyspaces.as_deref().unwrap_or_default(), &cluster);
@@ -93,6 +87,11 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     {
         let reason = "it needs the target `registers` or `documents`, and cluster version 4";
         checker.refuse(root.key("operator").key("feed"), Contradiction::MeansNothing { key: "feed", reason });
+    }
+    let has_orders = version.as_ref().is_none_or(|version| ::cluster::Feature::WriteOrders.is_in(version.start));
+    if cluster.order == WriteOrder::Clock && !(has_orders && workload.target == WorkloadKind::Keyspace) {
+        let reason = "it needs the target `keyspace`, and cluster version 6";
+        checker.refuse(root.key("cluster").key("order"), Contradiction::MeansNothing { key: "order", reason });
     }
     if !checker.notes.is_empty() {
         return Err(checker.0.notes);

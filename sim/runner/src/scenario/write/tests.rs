@@ -178,6 +178,7 @@ prop_compose! {
             memtable_bytes,
             memory_bytes: wal_segment_bytes,
             compaction,
+            order: Default::default(),
             metadata: buggify,
             buggify,
         }

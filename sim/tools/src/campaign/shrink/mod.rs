@@ -298,7 +298,7 @@ fn target(
 /// Sort key that puts the most informative expectations first.
 fn rank(expectation: &Check) -> u8 {
     match expectation {
-        Check::Bound(Metric::LostWrites | Metric::EverLostWrites, _) => 0,
+        Check::Bound(Metric::LostWrites | Metric::EverLostWrites | Metric::LostFinalWrites, _) => 0,
         Check::Converged => 1,
         Check::Bound(Metric::ReadYourWrites, _) => 2,
         Check::Bound(Metric::MonotonicReads, _) => 3,

@@ -5,15 +5,15 @@
 //!   plan.rs   all sets of a node: what survives an epoch or a restart, and what to report to the metadata group
 //! ```
 //!
-//! Pure: `workers/streaming.rs` does the I/O.
+//! Pure: the node's `workers/streaming.rs` does the I/O.
 
 mod plan;
 mod set;
 
 use std::fmt;
 
-pub(crate) use plan::{Plan, Saved, SetId};
-pub(crate) use set::{Cursor, Setback};
+pub use plan::{Plan, Saved, SetId};
+pub use set::{Cursor, Setback};
 
 /// The progress of streaming to a disk.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

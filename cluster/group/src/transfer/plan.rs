@@ -15,19 +15,19 @@ use serde::{Deserialize, Serialize};
 
 use super::Progress;
 use super::set::{Cursor, Readiness, SetTransfer, Setback};
-use crate::Feature;
-use crate::metadata::SetSources;
-use crate::metadata::command::Command;
-use crate::replica_set::Disk;
-use crate::ring::{Factor, Handover, KeyspaceGroup, PartitionId, Placement};
-use crate::world::NodeId;
+use stormglass_metadata::SetSources;
+use stormglass_metadata::command::Command;
+use stormglass_protocol::Feature;
+use stormglass_protocol::replica_set::Disk;
+use stormglass_protocol::ring::{Factor, Handover, KeyspaceGroup, PartitionId, Placement};
+use stormglass_world::NodeId;
 
 /// A replica set.
-pub(crate) type SetId = (Factor, PartitionId);
+pub type SetId = (Factor, PartitionId);
 
 /// The state of a plan, as it passes to the next epoch or is stored.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Saved {
+pub struct Saved {
     disk: u64,
     epoch: u64,
     /// A keyspace whose factor changes joins other sets, whose cursors have passed it.
@@ -47,7 +47,7 @@ struct SavedSet {
 
 /// One disk's transfers in one epoch.
 #[derive(Debug)]
-pub(crate) struct Plan {
+pub struct Plan {
     own: Disk,
     placement: Arc<Placement>,
     groups: BTreeMap<Factor, KeyspaceGroup>,
@@ -60,7 +60,7 @@ pub(crate) struct Plan {
 
 impl Plan {
     /// `keyspaces` are the ids and replication factors of the named keyspaces.
-    pub(crate) fn new(
+    pub fn new(
         placement: Arc<Placement>,
         keyspaces: impl Iterator<Item = (u32, usize)>,
         own: Disk,
@@ -103,7 +103,7 @@ impl Plan {
         }
     }
 
-    pub(crate) fn save(&self) -> Saved {
+    pub fn save(&self) -> Saved {
         let set = |(id, set): (&SetId, &SetTransfer)| SavedSet {
             id: *id,
             fingerprint: set.configuration.fingerprint(),
@@ -124,44 +124,44 @@ impl Plan {
         self.placement.is_filling(self.own.node, self.own.number)
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.sets.is_empty() && !self.is_rebuild()
     }
 
-    pub(crate) fn set_count(&self) -> usize {
+    pub fn set_count(&self) -> usize {
         self.sets.len()
     }
 
-    pub(crate) fn sources(&self) -> BTreeSet<NodeId> {
+    pub fn sources(&self) -> BTreeSet<NodeId> {
         self.sets.values().flat_map(|set| set.cursors.keys()).copied().collect()
     }
 
     /// The sets that a source has rows left in, each with its cursor.
-    pub(crate) fn left_of(&self, source: NodeId) -> Vec<(SetId, Cursor)> {
+    pub fn left_of(&self, source: NodeId) -> Vec<(SetId, Cursor)> {
         self.sets.iter().filter_map(|(id, set)| Some((*id, set.cursors.get(&source)?.clone()?))).collect()
     }
 
     /// The keyspaces of a set, starting at id `first`.
-    pub(crate) fn keyspaces_from(&self, (factor, _): SetId, first: u32) -> Vec<u32> {
+    pub fn keyspaces_from(&self, (factor, _): SetId, first: u32) -> Vec<u32> {
         self.groups[&factor].keyspaces.range(first..).copied().collect()
     }
 
     /// Whether the receiver already serves in a set, and so has its GC watermarks.
-    pub(crate) fn serves(&self, id: SetId) -> bool {
+    pub fn serves(&self, id: SetId) -> bool {
         self.sets[&id].configuration.serves(self.placement.disk(self.own.node))
     }
 
     /// A source was read up to `cursor`, or to its end.
-    pub(crate) fn advance(&mut self, id: SetId, source: NodeId, cursor: Option<Cursor>) {
+    pub fn advance(&mut self, id: SetId, source: NodeId, cursor: Option<Cursor>) {
         self.sets.get_mut(&id).expect("sets come from this plan").advance(source, cursor);
         self.setbacks.remove(&source);
     }
 
-    pub(crate) fn count_page(&mut self, missing_rows: usize, bytes: u64) {
+    pub fn count_page(&mut self, missing_rows: usize, bytes: u64) {
         (self.rows, self.bytes) = (self.rows + missing_rows, self.bytes + bytes);
     }
 
-    pub(crate) fn fail(&mut self, id: SetId, source: NodeId, setback: Setback) {
+    pub fn fail(&mut self, id: SetId, source: NodeId, setback: Setback) {
         self.sets.get_mut(&id).expect("sets come from this plan").fail(source, &setback);
         self.setbacks.insert(source, setback);
     }
@@ -176,7 +176,7 @@ impl Plan {
     }
 
     /// The report that ends this node's part of a rebuild or a step, once it is due.
-    pub(crate) fn filled(&self) -> Option<Command> {
+    pub fn filled(&self) -> Option<Command> {
         let is_awaited = self.is_rebuild() || self.fills().next().is_some();
         if !is_awaited || self.fills().any(|(_, set)| self.readiness(set) != Readiness::Ready) {
             return None;
@@ -193,7 +193,7 @@ impl Plan {
     }
 
     /// The report of the pending sources that were read. Each report costs an epoch, so it waits while a source is still being copied.
-    pub(crate) fn caught_up(&self) -> Option<Command> {
+    pub fn caught_up(&self) -> Option<Command> {
         let sets = || self.sets.iter().filter(|(_, set)| set.is_catch_up);
         let idle = self.sources().into_iter().filter(|source| !sets().any(|(_, set)| set.is_copying(*source)));
         let read_of = |source| sets().filter(move |(_, set)| set.has_read(source)).map(move |(id, _)| (*id, source));
@@ -202,7 +202,7 @@ impl Plan {
     }
 
     /// `None` while the node serves everything that it holds.
-    pub(crate) fn progress(&self) -> Option<Progress> {
+    pub fn progress(&self) -> Option<Progress> {
         let mut progress = Progress { rows: self.rows, bytes: self.bytes, ..Progress::default() };
         let mut waiting = None;
         let mut lost = None;
@@ -261,7 +261,7 @@ fn grouped(sources: impl Iterator<Item = (SetId, NodeId)>) -> Vec<SetSources> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::replica_set::NewDisk;
+    use stormglass_protocol::replica_set::NewDisk;
 
     /// The plan of n1 among three replicas, of which `wiped` are being rebuilt.
     fn plan(epoch: u64, wiped: &[u16], saved: Saved) -> Plan {

@@ -10,22 +10,22 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::replica_set::{Configuration, Disk};
-use crate::world::NodeId;
+use stormglass_protocol::replica_set::{Configuration, Disk};
+use stormglass_world::NodeId;
 
 /// Consecutive refusals after which a source counts as stalled.
 const REFUSALS_MAX: u32 = 3;
 
 /// The position to resume from. The keyspaces of a set are read in id order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Cursor {
-    pub(crate) keyspace: u32,
-    pub(crate) key: Vec<u8>,
+pub struct Cursor {
+    pub keyspace: u32,
+    pub key: Vec<u8>,
 }
 
 /// Why a page was not copied.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Setback {
+pub enum Setback {
     /// The source did not answer in time.
     Silent,
     /// The source refused.

@@ -16,13 +16,13 @@ use std::time::Duration;
 
 use arc_swap::{ArcSwap, Guard};
 use bytes::Bytes;
-use engine::world::{Instant, Rng, probe};
 use foca::{AccumulatingRuntime, Config, Foca, NoCustomBroadcast, PostcardCodec, Timer};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::SeedableRng;
 use serde::{Deserialize, Serialize};
+use stormglass_world::{Instant, Rng, probe};
 
-use crate::world::NodeId;
+use stormglass_world::NodeId;
 
 /// The probe interval.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -38,24 +38,24 @@ const HEARD: Duration = Duration::from_secs(2);
 
 /// The nodes that this node considers down.
 #[derive(Debug, Default)]
-pub(crate) struct DownNodes {
+pub struct DownNodes {
     nodes: ArcSwap<BTreeSet<NodeId>>,
     /// When each node last sent a message. The next [`Self::set`] fills in the time, so that a message costs no clock read.
     heard: Mutex<BTreeMap<NodeId, Option<Instant>>>,
 }
 
 impl DownNodes {
-    pub(crate) fn load(&self) -> Guard<Arc<BTreeSet<NodeId>>> {
+    pub fn load(&self) -> Guard<Arc<BTreeSet<NodeId>>> {
         self.nodes.load()
     }
 
     /// Whether `node` is down. Must be fast: it is called for every frame.
-    pub(crate) fn has(&self, node: NodeId) -> bool {
+    pub fn has(&self, node: NodeId) -> bool {
         let gone = self.nodes.load();
         !gone.is_empty() && gone.contains(&node)
     }
 
-    pub(crate) fn set(&self, mut gone: BTreeSet<NodeId>, now: Instant) {
+    pub fn set(&self, mut gone: BTreeSet<NodeId>, now: Instant) {
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.retain(|_, at| *at.get_or_insert(now) + HEARD > now);
         gone.retain(|node| !heard.contains_key(node));
@@ -66,7 +66,7 @@ impl DownNodes {
     }
 
     /// Marks `node` up after a message from it, and keeps it so: a node that was isolated gossips that all others are down.
-    pub(crate) fn is_there(&self, node: NodeId) {
+    pub fn is_there(&self, node: NodeId) {
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.insert(node, None);
         if self.has(node) {
@@ -104,7 +104,7 @@ impl foca::Identity for Life {
 }
 
 /// SWIM as a state machine without I/O or a clock. It outputs the messages to send and its next wakeup time.
-pub(crate) struct Swim {
+pub struct Swim {
     foca: Foca<Life, PostcardCodec, ChaCha8Rng, NoCustomBroadcast>,
     timers: BTreeMap<(Instant, u64), Timer<Life>>,
     last_timer: u64,
@@ -120,7 +120,7 @@ impl fmt::Debug for Swim {
 
 impl Swim {
     /// Creates the state of a node that started at wall time `began_micros`.
-    pub(crate) fn new(node: NodeId, began_micros: u64, rng: &mut Rng) -> Self {
+    pub fn new(node: NodeId, began_micros: u64, rng: &mut Rng) -> Self {
         let config = Config {
             probe_period: PERIOD,
             probe_rtt: ANSWER,
@@ -136,7 +136,7 @@ impl Swim {
     }
 
     /// Handles a SWIM message and returns the messages to send.
-    pub(crate) fn hear(&mut self, said: &[u8], now: Instant) -> Vec<(NodeId, Bytes)> {
+    pub fn hear(&mut self, said: &[u8], now: Instant) -> Vec<(NodeId, Bytes)> {
         let mut runtime = AccumulatingRuntime::new();
         let identity = *self.foca.identity();
         // Ignore invalid messages; gossip will repeat the information.
@@ -151,7 +151,7 @@ impl Swim {
     }
 
     /// Announces this node to members not known to be up, and forgets nodes that are no longer members.
-    pub(crate) fn greet(&mut self, members: &[NodeId], now: Instant) -> Vec<(NodeId, Bytes)> {
+    pub fn greet(&mut self, members: &[NodeId], now: Instant) -> Vec<(NodeId, Bytes)> {
         self.known.retain(|node| members.contains(node));
         let (mut runtime, there) = (AccumulatingRuntime::new(), self.there());
         let own = self.foca.identity().node;
@@ -169,11 +169,11 @@ impl Swim {
     }
 
     /// The time of the next timer.
-    pub(crate) fn wakes_at(&self) -> Option<Instant> {
+    pub fn wakes_at(&self) -> Option<Instant> {
         self.timers.first_key_value().map(|((at, _), _)| *at)
     }
 
-    pub(crate) fn wake(&mut self, now: Instant) -> Vec<(NodeId, Bytes)> {
+    pub fn wake(&mut self, now: Instant) -> Vec<(NodeId, Bytes)> {
         let mut send = Vec::new();
         while let Some(due) = self.timers.first_entry().filter(|first| first.key().0 <= now) {
             let mut runtime = AccumulatingRuntime::new();
@@ -184,7 +184,7 @@ impl Swim {
     }
 
     /// The nodes that were up earlier and are now down.
-    pub(crate) fn gone(&mut self) -> BTreeSet<NodeId> {
+    pub fn gone(&mut self) -> BTreeSet<NodeId> {
         let there = self.there();
         self.known.extend(&there);
         self.known.difference(&there).copied().collect()

@@ -16,14 +16,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::Notify;
 
-pub(crate) use self::marks::Marks;
-pub(crate) use self::runs::Runs;
-use crate::wire::Mark;
-use crate::world::NodeId;
+pub use self::marks::Marks;
+pub use self::runs::Runs;
+use stormglass_protocol::wire::Mark;
+use stormglass_world::NodeId;
 
 /// What this node has seen of the others, and what they have seen of it.
 #[derive(Debug, Default)]
-pub(crate) struct Witness {
+pub struct Witness {
     marks: Mutex<Marks>,
     own: Mutex<Comparison>,
     contradiction: Notify,
@@ -31,10 +31,10 @@ pub(crate) struct Witness {
 
 /// This disk's history, and how far it has been compared with the other nodes' marks.
 #[derive(Debug, Default)]
-pub(crate) struct Comparison {
-    pub(crate) runs: Runs,
+pub struct Comparison {
+    pub runs: Runs,
     /// Whether the previous run closed the data, so that this is no snapshot of a running process.
-    pub(crate) was_closed: bool,
+    pub was_closed: bool,
     /// The nodes that have answered this process, each with the latest mark that it was sent.
     answered: BTreeMap<NodeId, Option<Mark>>,
     is_contradicted: bool,
@@ -43,16 +43,16 @@ pub(crate) struct Comparison {
 }
 
 impl Witness {
-    pub(crate) fn marks(&self) -> MutexGuard<'_, Marks> {
+    pub fn marks(&self) -> MutexGuard<'_, Marks> {
         self.marks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn own(&self) -> MutexGuard<'_, Comparison> {
+    pub fn own(&self) -> MutexGuard<'_, Comparison> {
         self.own.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Compares the marks that `from` has `seen` with this disk, which is at `current` now. `sent` went with the question.
-    pub(crate) fn hear(&self, from: NodeId, sent: Option<Mark>, seen: &[Mark], current: u64) {
+    pub fn hear(&self, from: NodeId, sent: Option<Mark>, seen: &[Mark], current: u64) {
         let mut own = self.own();
         own.answered.insert(from, sent);
         own.is_in_doubt |= seen.iter().any(|mark| !own.runs.knows(mark.run));
@@ -62,12 +62,12 @@ impl Witness {
         }
     }
 
-    pub(crate) fn is_contradicted(&self) -> bool {
+    pub fn is_contradicted(&self) -> bool {
         self.own().is_contradicted
     }
 
     /// Waits until [`Self::is_contradicted`]. Only one task may wait.
-    pub(crate) async fn contradicted(&self) {
+    pub async fn contradicted(&self) {
         while !self.is_contradicted() {
             self.contradiction.notified().await;
         }
@@ -75,32 +75,37 @@ impl Witness {
 }
 
 impl Comparison {
-    pub(crate) fn has_answered(&self, node: NodeId) -> bool {
+    pub fn has_answered(&self, node: NodeId) -> bool {
         self.answered.contains_key(&node)
     }
 
     /// Whether all of `others` have answered, and know of nothing that this disk lacks.
-    pub(crate) fn is_vouched_for(&self, mut others: impl Iterator<Item = NodeId>) -> bool {
+    pub fn is_vouched_for(&self, mut others: impl Iterator<Item = NodeId>) -> bool {
         !self.is_contradicted && !self.is_in_doubt && others.all(|node| self.has_answered(node))
     }
 
     /// Whether a node is known to have seen `mark`.
-    pub(crate) fn has_seen(&self, node: NodeId, mark: Option<Mark>) -> bool {
+    pub fn has_seen(&self, node: NodeId, mark: Option<Mark>) -> bool {
         self.answered.get(&node) == Some(&mark)
     }
 
     /// Begins a new history, because the disk is rebuilt.
-    pub(crate) fn renew(&mut self, disk: u64, run: u64) {
+    pub fn renew(&mut self, disk: u64, run: u64) {
         self.runs = Runs::renewed(disk, run);
         self.is_contradicted = false;
     }
 }
 
 /// The nodes that `own` keeps informed of its mark. A restart needs a majority of the voters, so it reaches one of them.
-pub(crate) fn keepers(own: NodeId, voters: &[NodeId], members: impl Iterator<Item = NodeId>) -> BTreeSet<NodeId> {
+pub fn keepers(own: NodeId, voters: &[NodeId], members: impl Iterator<Item = NodeId>) -> BTreeSet<NodeId> {
     let mut keepers: BTreeSet<NodeId> = voters.iter().copied().filter(|voter| *voter != own).collect();
     if keepers.is_empty() {
         keepers.extend(members.filter(|member| *member != own).take(2));
     }
     keepers
+}
+
+/// Whether a copy of a disk has heard from enough of its `keepers`: from a majority of the voters without itself, if there are so many.
+pub fn can_clear_copy(voters: usize, keepers: usize, answered: usize) -> bool {
+    answered >= keepers.min(voters / 2 + 1)
 }

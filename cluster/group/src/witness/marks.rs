@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::wire::Mark;
-use crate::world::NodeId;
+use stormglass_protocol::wire::Mark;
+use stormglass_world::NodeId;
 
 /// Runs remembered per node.
 const RUNS_MAX: usize = 4;
 
 /// Stored as `system/0/marks`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub(crate) struct Marks {
+pub struct Marks {
     /// The oldest run first.
     nodes: BTreeMap<NodeId, Vec<Mark>>,
     #[serde(skip)]
@@ -21,7 +21,7 @@ pub(crate) struct Marks {
 }
 
 impl Marks {
-    pub(crate) fn note(&mut self, node: NodeId, mark: Mark) {
+    pub fn note(&mut self, node: NodeId, mark: Mark) {
         let marks = self.nodes.entry(node).or_default();
         match marks.iter_mut().rfind(|known| known.run == mark.run) {
             Some(known) if known.sequence >= mark.sequence => return,
@@ -34,12 +34,12 @@ impl Marks {
         self.is_unsaved = true;
     }
 
-    pub(crate) fn of(&self, node: NodeId) -> Vec<Mark> {
+    pub fn of(&self, node: NodeId) -> Vec<Mark> {
         self.nodes.get(&node).cloned().unwrap_or_default()
     }
 
     /// All marks, if any has risen since the last call.
-    pub(crate) fn take_unsaved(&mut self) -> Option<Self> {
+    pub fn take_unsaved(&mut self) -> Option<Self> {
         std::mem::take(&mut self.is_unsaved).then(|| self.clone())
     }
 }

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::wire::Mark;
+use stormglass_protocol::wire::Mark;
 
 /// Runs kept once a start has been compared. Witnesses remember fewer.
 const COMPARED_MAX: usize = 8;
@@ -15,18 +15,18 @@ const UNCOMPARED_MAX: usize = 64;
 
 /// Stored as `system/0/runs`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Runs {
+pub struct Runs {
     disk: u64,
     /// The oldest first.
     ended: Vec<Mark>,
-    pub(crate) current: u64,
+    pub current: u64,
     /// Added to the sibling actor. It changes when the disk has forgotten dots.
     actor: u64,
 }
 
 impl Runs {
     /// The record of a process with the id `run`, whose engine has `recovered` this sequence number.
-    pub(crate) fn started(stored: Option<Self>, disk: u64, recovered: u64, run: u64) -> Self {
+    pub fn started(stored: Option<Self>, disk: u64, recovered: u64, run: u64) -> Self {
         let Some(mut runs) = stored.filter(|stored| stored.disk == disk) else {
             return Self { disk, current: run, ..Self::default() };
         };
@@ -40,7 +40,7 @@ impl Runs {
     }
 
     /// Whether no other node can have seen more of this disk.
-    pub(crate) fn is_first(&self) -> bool {
+    pub fn is_first(&self) -> bool {
         self.ended.is_empty()
     }
 
@@ -55,13 +55,13 @@ impl Runs {
     }
 
     /// Forgets the oldest runs. Returns whether there were any.
-    pub(crate) fn trim(&mut self) -> bool {
+    pub fn trim(&mut self) -> bool {
         self.ended.drain(..self.ended.len().saturating_sub(COMPARED_MAX)).count() > 0
     }
 
     /// What to add to the sibling actor. A dot implies the earlier dots of its actor, so the actor continues only if every other
     /// member has confirmed that this disk forgot none. Otherwise this run is an actor of its own.
-    pub(crate) fn actor(&self, is_confirmed_by_all: bool) -> u64 {
+    pub fn actor(&self, is_confirmed_by_all: bool) -> u64 {
         if is_confirmed_by_all { self.actor } else { self.current }
     }
 }

@@ -1,0 +1,1 @@
+../../clock-skew-quorum-writes.yaml
