@@ -5,7 +5,7 @@ mechanism: >-
   A timestamp exceeds the wall clock and the key's version, but not the node's earlier timestamps. A coordinator without
   a replica of the key follows its wall clock backwards.
 check: lost writes; linearizable
-campaign: storm swarm
+campaign: storm fuzz scenarios/clock-order-steps-back.yaml
 edits:
   - item: HybridClock::next
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   The wall clock is read in 4 ms ticks. Of two writes through different coordinators within one tick, the later can lose
   even with synchronized clocks.
 check: lost writes; linearizable
-campaign: storm run over the library
+campaign: storm fuzz scenarios/clock-order-true-clocks.yaml
 edits:
   - item: HybridClock::next
     replace: |-

@@ -1,0 +1,1 @@
+../../clock-order-steps-back.yaml

@@ -1,0 +1,1 @@
+../../clock-order-true-clocks.yaml
