@@ -76,4 +76,5 @@ faults:
   - { when: { message: replica_get, from: any, to: any, count: 1 }, from: 527.119ms, for: 558.226ms, duplicate: { message: write_back } }
   - { at: 453.421ms, bit_rot: { node: n2, file: table, bytes: 3 } }
 expect:
+  recovers_within: 4s
 at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }
