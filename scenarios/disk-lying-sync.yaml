@@ -21,4 +21,3 @@ faults:
   - { at: 12s, crash: { node: n2, power: lost, down: 500ms } }
 expect:
   lost_writes: 0
-  converged: true

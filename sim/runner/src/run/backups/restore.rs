@@ -211,11 +211,14 @@ impl Keeper {
 
     /// Nodes that were restored from different backups must serve nothing, and say why.
     async fn expect_no_cluster(&mut self) -> Result<(), String> {
-        let keyspace = workloads::of(&self.plan).keyspace();
+        // Not a key of the workload, which may be a setting: a request for the metadata only finds no leader.
+        let (_, client) = self.clients.pop_first().expect("a cluster has nodes");
+        let mut client = client.in_keyspace("");
         let deadline = self.simulator.now_micros() + REST_MICROS;
         loop {
             self.simulator.sleep_micros(MIXTURE_MICROS).await;
-            match self.read((keyspace, 0), 0).await {
+            let read = client.get(Bytes::from_static(b"restored"), Level::ONE, TIMEOUT).await;
+            match read.result.map_err(|failure| failure.reason) {
                 Ok(_) => return Err("parts of different backups have formed a cluster".to_string()),
                 Err(reason) if reason.contains("different backups") => return Ok(()),
                 Err(reason) if self.simulator.now_micros() >= deadline => {
