@@ -53,7 +53,7 @@ pub(super) fn check_bound(config: &ServeConfig, address: &str, ip: IpAddr) -> Re
     ))
 }
 
-/// Who can use the node, if that is everybody.
+/// The warning for a node that accepts clients without a credential beyond loopback.
 pub(super) fn warning(config: &ServeConfig) -> Option<String> {
     match &config.security {
         Some(security) if security.policy.is_permissive => {
