@@ -3,7 +3,7 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
@@ -146,6 +146,59 @@ fn a_copy_of_files_counts_in_no_quorum_until_its_witness_is_back() {
     second.kill();
     wait_until("a quorum serves", || ask(&files.address(3), "get account").code == 0);
     assert_eq!(must(&files.address(3), "get account").trim(), "locked");
+}
+
+/// The contents of every file below a folder.
+fn contents(folder: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            files.extend(contents(&path));
+        } else {
+            files.push((path.clone(), fs::read(&path).unwrap()));
+        }
+    }
+    files
+}
+
+/// Reverts a folder as a snapshot of its device would: a file that still exists keeps its inode.
+fn revert(folder: &Path, snapshot: &[(PathBuf, Vec<u8>)]) {
+    for (path, _) in contents(folder) {
+        if !snapshot.iter().any(|(kept, _)| *kept == path) {
+            fs::remove_file(path).unwrap();
+        }
+    }
+    for (path, bytes) in snapshot {
+        fs::write(path, bytes).unwrap();
+    }
+}
+
+#[test]
+fn a_witness_that_shuts_down_right_after_a_write_detects_a_snapshot_without_it() {
+    for coordinator in [2, 3] {
+        let folder = tempfile::tempdir().unwrap();
+        let files = ClusterFiles::new(folder.path(), 3, "");
+        let [first, second, third] = [1, 2, 3].map(|node| files.serve(node));
+        wait_until("all replicas serve", || ask(&files.address(1), "put account open --consistency all").code == 0);
+        first.stop();
+        // The metadata must not change after the snapshot, or its log would show the rollback.
+        wait_until("the others have a leader", || ask(&files.address(2), "metadata get cluster").code == 0);
+        third.signal("STOP");
+        let snapshot = contents(&files.data(3));
+        third.signal("CONT");
+        wait_until("two replicas serve", || ask(&files.address(coordinator), "put account locked").code == 0);
+        second.stop();
+        third.kill();
+        revert(&files.data(3), &snapshot);
+
+        let _others = [2, 1].map(|node| files.serve(node));
+        let third = files.serve(3);
+        assert!(!third.greeting.contains("a copy of files"), "{}", third.greeting);
+        wait_until("the rollback is detected", || (third.log() + &third.greeting).contains("was rolled back"));
+        wait_until("a quorum serves", || ask(&files.address(3), "get account").code == 0);
+        assert_eq!(must(&files.address(3), "get account").trim(), "locked");
+    }
 }
 
 #[test]

@@ -41,7 +41,7 @@ use crate::metadata::{CLUSTER_VERSION, Founding};
 use crate::service::{Admission, Service};
 pub use crate::startup::StartError;
 pub(crate) use crate::startup::ownership::claim;
-use crate::workers::WorkerStatus;
+use crate::workers::{WorkerStatus, hand_over_marks};
 use crate::world::{ClusterWorld, Network, NodeId};
 
 /// The polling interval while draining requests.
@@ -203,19 +203,20 @@ impl<W: ClusterWorld> Node<W> {
     }
 
     /// Rejects new requests and waits up to the configured `request_timeout` for those in progress. Returns how many remain.
+    /// It then leaves its last writes with the witnesses of rollback detection.
     /// [`Node::serve`] must keep running meanwhile, because it receives the other replicas' replies.
     pub async fn finish_requests(&self) -> usize {
         let context = self.context();
         let admission = &self.parts.admission;
         admission.stop();
         let deadline = context.world.clock().now() + context.config.request_timeout;
-        loop {
-            let left = admission.in_progress();
-            if left == 0 || context.world.clock().now() >= deadline {
-                return left;
-            }
+        while admission.in_progress() > 0 && context.world.clock().now() < deadline {
             context.sleep(DRAIN_POLL).await;
         }
+        if let Some(group) = &context.group {
+            hand_over_marks(context, group).await;
+        }
+        admission.in_progress()
     }
 
     pub(crate) fn id(&self) -> NodeId {

@@ -111,7 +111,7 @@ fn larger_values_cost_only_their_bytes() {
         let mut cluster = Cluster::start(simulator, 3, 8).await;
         cluster.create_with_feed("orders").await;
         fill(&cluster, "orders", REQUESTS, 100).await;
-        cluster.measure(REQUESTS, fill(&cluster, "orders", REQUESTS, 1_000 * scale as usize)).await.0
+        cluster.measure(REQUESTS, fill(&cluster, "orders", REQUESTS, 800 * scale as usize)).await.0
     }
     assert_level(cost, &[(&["sent", "written"], "each replica needs the value")]);
 }

@@ -9,7 +9,8 @@ const CRASH: &str = "{ at: 9s, crash: { node: n1, down: 7s } }";
 const PARTITION: &str = "{ at: 9s, for: 7s, partition: [[n1], [n2, n3]] }";
 /// The other two reach the same epoch number meanwhile.
 const EQUAL_EPOCHS: &str = "{ at: 14s, metadata: new_epoch }";
-const ROLLBACK: &str = "{ at: 9s, restore_backup: { node: n2, taken: 2500ms, down: 100ms } }";
+/// The snapshot is from after n3 has stopped, so that n3 is no witness.
+const ROLLBACK: &str = "{ at: 9s, restore_backup: { node: n2, taken: 3100ms, down: 100ms } }";
 const LOST_CHANGE: &str = "{ at: 5s, metadata: new_epoch }";
 
 /// Runs `faults` on a cluster whose n3 is down from 3 s to 9.5 s.
@@ -86,6 +87,6 @@ fn a_returning_voter_with_a_higher_term_does_not_stop_the_serving_majority() {
 #[test]
 fn the_same_two_disks_must_serve_after_a_power_loss() {
     let expect = r#"lost_writes: 0, linearizable: true, availability: [{ during: 13s..16s, is: ">= 50%" }]"#;
-    let rows = run(&["{ at: 2500ms, crash: { node: n2, down: 6600ms } }", CRASH], expect, false, 1);
+    let rows = run(&["{ at: 3100ms, crash: { node: n2, down: 6s } }", CRASH], expect, false, 1);
     assert!(rows.iter().all(|row| row.held == Held::Yes), "{rows:#?}");
 }

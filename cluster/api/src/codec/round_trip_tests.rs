@@ -109,7 +109,8 @@ fn example(kind: Kind) -> (Request, Reply) {
             pair(MaintenanceRequest { maintenance: MaintenanceTask::Scrub, id: 1 }, MaintenanceReply::Working)
         }
         Kind::ExchangeMarks => {
-            pair(ExchangeMarks { mark: Some(Default::default()) }, MarksSeen { marks: vec![Default::default()] })
+            let mark = Some(Default::default());
+            pair(ExchangeMarks { mark }, MarksSeen { marks: vec![Default::default()], is_unsaved: true, own: mark })
         }
         Kind::Transact => {
             let reply = TransactReply { items: vec![ItemReply::of(current).differing()], ..Default::default() };

@@ -13,9 +13,15 @@ pub struct ExchangeMarks {
     pub mark: Option<Mark>,
 }
 
-/// The marks of the caller's recent runs.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct MarksSeen {
+    /// The marks of the caller's recent runs.
     #[prost(message, repeated, tag = "1")]
     pub marks: Vec<Mark>,
+    /// Whether they have yet to be stored, so that the caller must repeat its mark.
+    #[prost(bool, tag = "2")]
+    pub is_unsaved: bool,
+    /// The responder's own mark.
+    #[prost(message, optional, tag = "3")]
+    pub own: Option<Mark>,
 }

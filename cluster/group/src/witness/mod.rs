@@ -25,6 +25,9 @@ use stormglass_world::NodeId;
 #[derive(Debug, Default)]
 pub struct Witness {
     marks: Mutex<Marks>,
+    risen: Notify,
+    /// Held while the marks are written, so that an earlier copy never replaces a later one.
+    pub storing: tokio::sync::Mutex<()>,
     own: Mutex<Comparison>,
     contradiction: Notify,
 }
@@ -35,7 +38,7 @@ pub struct Comparison {
     pub runs: Runs,
     /// Whether the previous run closed the data, so that this is no snapshot of a running process.
     pub was_closed: bool,
-    /// The nodes that have answered this process, each with the latest mark that it was sent.
+    /// The nodes that have answered this process, each with the latest mark that it is known to have stored.
     answered: BTreeMap<NodeId, Option<Mark>>,
     is_contradicted: bool,
     /// Whether a node has seen a run that this disk does not know. Only the metadata group can tell whether it was an earlier one.
@@ -51,10 +54,24 @@ impl Witness {
         self.own.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Compares the marks that `from` has `seen` with this disk, which is at `current` now. `sent` went with the question.
-    pub fn hear(&self, from: NodeId, sent: Option<Mark>, seen: &[Mark], current: u64) {
+    /// Notes that `node` has acknowledged writes up to `mark`.
+    pub fn note(&self, node: NodeId, mark: Mark) {
+        if self.marks().note(node, mark) {
+            self.risen.notify_one();
+        }
+    }
+
+    /// Waits until a mark is unsaved. Only one task may wait.
+    pub async fn has_unsaved_marks(&self) {
+        while self.marks().unsaved().is_empty() {
+            self.risen.notified().await;
+        }
+    }
+
+    /// Compares the marks that `from` has `seen` with this disk, which is at `current` now. `stored` is a mark that it has on its disk.
+    pub fn hear(&self, from: NodeId, stored: Option<Mark>, seen: &[Mark], current: u64) {
         let mut own = self.own();
-        own.answered.insert(from, sent);
+        own.answered.insert(from, stored);
         own.is_in_doubt |= seen.iter().any(|mark| !own.runs.knows(mark.run));
         if seen.iter().any(|mark| own.runs.is_contradicted_by(*mark, current)) {
             own.is_contradicted = true;
@@ -84,8 +101,8 @@ impl Comparison {
         !self.is_contradicted && !self.is_in_doubt && others.all(|node| self.has_answered(node))
     }
 
-    /// Whether a node is known to have seen `mark`.
-    pub fn has_seen(&self, node: NodeId, mark: Option<Mark>) -> bool {
+    /// Whether a node is known to have stored `mark`.
+    pub fn has_stored(&self, node: NodeId, mark: Option<Mark>) -> bool {
         self.answered.get(&node) == Some(&mark)
     }
 

@@ -83,7 +83,9 @@ impl Inbox {
         if [0, context.cluster_and_epoch().0].contains(&header.cluster) {
             context.down.is_there(node);
         }
-        header.mark.into_iter().for_each(|mark| context.witness.marks().note(node, mark));
+        if let Some(mark) = header.mark {
+            context.witness.note(node, mark);
+        }
         let is_ours = || context.observe_epoch(node, header.cluster, header.epoch);
         match (message, &context.group) {
             (Message::Replica(ReplicaRequest::Inquiry(inquiry)), _) if is_ours() => {

@@ -3,6 +3,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use tokio::sync::Notify;
+
 use crate::wire::Mark;
 
 #[derive(Debug, Default)]
@@ -10,6 +12,7 @@ pub(crate) struct Acknowledged {
     run: AtomicU64,
     sequence: AtomicU64,
     actor: AtomicU64,
+    raised: Notify,
 }
 
 impl Acknowledged {
@@ -19,7 +22,14 @@ impl Acknowledged {
 
     /// Notes that the engine has made this sequence number durable.
     pub(super) fn raise(&self, sequence: u64) {
-        self.sequence.fetch_max(sequence, Ordering::AcqRel);
+        if self.sequence.fetch_max(sequence, Ordering::AcqRel) < sequence {
+            self.raised.notify_one();
+        }
+    }
+
+    /// Waits until the mark has risen since the last call. Only one task may wait.
+    pub(crate) async fn risen(&self) {
+        self.raised.notified().await;
     }
 
     pub(crate) fn sequence(&self) -> u64 {

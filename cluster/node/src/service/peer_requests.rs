@@ -19,8 +19,11 @@ impl Handler<ExchangeMarks> for NodeContext {
     async fn handle(&self, call: Call, request: ExchangeMarks) -> Result<Outcome<MarksSeen>, Error> {
         let caller = u16::try_from(call.client.0).ok().filter(|_| call.is_forwarded).map(NodeId);
         let caller = caller.ok_or_else(|| Error::invalid_request("only a node exchanges marks"))?;
-        let mut marks = self.witness.marks();
-        request.mark.into_iter().for_each(|mark| marks.note(caller, mark));
-        Ok(Outcome::of(Ok(MarksSeen { marks: marks.of(caller) })))
+        if let Some(mark) = request.mark {
+            self.witness.note(caller, mark);
+        }
+        let own = self.coordinator().replica().mark();
+        let marks = self.witness.marks();
+        Ok(Outcome::of(Ok(MarksSeen { marks: marks.of(caller), is_unsaved: marks.unsaved().contains(&caller), own })))
     }
 }

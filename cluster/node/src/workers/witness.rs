@@ -2,13 +2,17 @@
 //!
 //! ```text
 //!   after a start      every member is asked until it has answered once
-//!   after own writes   the voters are told, so that the mark outlasts the coordinators that saw it
+//!   after own writes   the voters are told until they have stored the mark, so that it outlasts the coordinators that saw it
+//!   at a shutdown      marks are exchanged with every member, and stored
 //! ```
+//!
+//! After a quiet spell a mark is told and stored at once. Under load, each of the two steps happens five times a second.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use engine::{Db, Recovery};
+use futures_util::future::join_all;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_group::Group;
@@ -33,7 +37,14 @@ const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(3);
 /// A node that the failure detector counts as down is asked in one round of this many.
 const ROUNDS_IF_DOWN: u64 = 10;
 
-const STORE_INTERVAL: Duration = Duration::from_secs(1);
+const STORE_INTERVAL: Duration = Duration::from_millis(200);
+const STORE_RETRY: Duration = Duration::from_secs(1);
+
+/// How long a shutdown waits for the other members. One that is farther away has sent its own mark by then.
+const LAST_EXCHANGE_TIMEOUT: Duration = Duration::from_millis(250);
+
+/// How long a shutdown waits for the store, which a write stall can hold up.
+const LAST_STORE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Also `None` if the record is unreadable: that only loses evidence.
 async fn load<T: DeserializeOwned>(db: &Db<AnyWorld>, name: &[u8]) -> Option<T> {
@@ -69,11 +80,13 @@ pub(crate) struct MarkExchange {
     context: Arc<NodeContext>,
     group: Group,
     round: u64,
+    /// Whether a write has cut the last pause short.
+    is_early: bool,
 }
 
 impl MarkExchange {
     pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
-        Self { context, group, round: 0 }
+        Self { context, group, round: 0, is_early: false }
     }
 
     fn due(&self) -> Vec<NodeId> {
@@ -86,9 +99,12 @@ impl MarkExchange {
         let members =
             status.disks.keys().chain(status.leader.iter().filter(|leader| !status.disks.contains_key(leader)));
         let own = context.witness.own();
-        let is_due = |other: &NodeId| match own.has_answered(*other) {
-            true => keepers.contains(other) && !own.has_seen(*other, mark),
-            false => !own.runs.is_first() || (keepers.contains(other) && mark.is_some()),
+        let is_due = |other: &NodeId| {
+            if own.has_answered(*other) {
+                keepers.contains(other) && !own.has_stored(*other, mark)
+            } else {
+                !own.runs.is_first() || (keepers.contains(other) && mark.is_some())
+            }
         };
         let may_ask =
             |other: &NodeId| *other != node && (self.round.is_multiple_of(ROUNDS_IF_DOWN) || !context.down.has(*other));
@@ -96,13 +112,17 @@ impl MarkExchange {
     }
 }
 
-async fn exchange(context: Arc<NodeContext>, group: Group, node: NodeId) {
+async fn exchange(context: Arc<NodeContext>, group: Group, node: NodeId, timeout: Duration) {
     let mark = context.coordinator().replica().mark();
-    let reply = context.call_node(node, ExchangeMarks { mark }, EXCHANGE_TIMEOUT).await;
+    let reply = context.call_node(node, ExchangeMarks { mark }, timeout).await;
     let Some(Ok(seen)) = reply.map(|reply| reply.result) else { return };
     let coordinator = context.coordinator();
     let is_first = !context.witness.own().has_answered(node);
-    context.witness.hear(node, mark, &seen.marks, coordinator.replica().acknowledged().sequence());
+    if let Some(theirs) = seen.own {
+        context.witness.note(node, theirs);
+    }
+    let stored = if seen.is_unsaved { None } else { mark };
+    context.witness.hear(node, stored, &seen.marks, coordinator.replica().acknowledged().sequence());
     let status = &group.view().status;
     let others = status.disks.keys().copied().filter(|member| *member != status.node);
     // A process at a new address may be a copy, which only `disk_check.rs` can rule out.
@@ -121,16 +141,37 @@ impl Worker for MarkExchange {
             self.group.knows_epoch(placement.epoch() + 1).await;
             return Next::Continue;
         }
-        for node in self.due() {
-            drop(self.context.world.tasks().spawn("marks", exchange(self.context.clone(), self.group.clone(), node)));
+        let due = self.due();
+        let may_be_early = due.is_empty() && !self.is_early;
+        for node in due {
+            let exchanging = exchange(self.context.clone(), self.group.clone(), node, EXCHANGE_TIMEOUT);
+            drop(self.context.world.tasks().spawn("marks", exchanging));
         }
         self.round += 1;
         // At first, requests are waiting.
-        Next::Sleep(if self.round < QUICK_ROUNDS { EXCHANGE_INTERVAL / 4 } else { EXCHANGE_INTERVAL })
+        let pause = if self.round < QUICK_ROUNDS { EXCHANGE_INTERVAL / 4 } else { EXCHANGE_INTERVAL };
+        let coordinator = self.context.coordinator();
+        self.is_early = tokio::select! {
+            biased;
+            () = self.context.sleep(pause) => false,
+            () = coordinator.replica().acknowledged().risen(), if may_be_early => true,
+        };
+        Next::Continue
     }
 }
 
-/// Stores the other nodes' marks while they change.
+/// Stores the other nodes' marks, if any is unsaved. After an error, such as a full disk, they stay in memory.
+async fn store_marks(context: &NodeContext) -> Result<(), engine::Error> {
+    let _storing = context.witness.storing.lock().await;
+    let marks = context.witness.marks().clone();
+    if !marks.unsaved().is_empty() {
+        context.db().put(system_key(MARKS), encode(&marks)).await?;
+        context.witness.marks().note_saved(&marks);
+    }
+    Ok(())
+}
+
+/// Stores the other nodes' marks when they change.
 pub(crate) struct MarkWriter {
     pub(crate) context: Arc<NodeContext>,
 }
@@ -139,11 +180,25 @@ impl Worker for MarkWriter {
     const KIND: WorkerKind = WorkerKind::MarkWriter;
 
     async fn step(&mut self) -> Next {
-        let unsaved = self.context.witness.marks().take_unsaved();
-        if let Some(marks) = unsaved {
-            // The marks stay in memory if the disk is full.
-            let _ = self.context.db().put(system_key(MARKS), encode(&marks)).await;
-        }
-        Next::Sleep(STORE_INTERVAL)
+        self.context.witness.has_unsaved_marks().await;
+        Next::Sleep(if store_marks(&self.context).await.is_ok() { STORE_INTERVAL } else { STORE_RETRY })
+    }
+}
+
+/// Leaves this node's last writes witnessed, and stores what it has witnessed. Call at a shutdown, after the last request.
+pub(crate) async fn hand_over_marks(context: &Arc<NodeContext>, group: &Group) {
+    // A node that has stored no write has no mark, and the replies to its requests have brought it those of the others.
+    if context.coordinator().replica().mark().is_some() {
+        let members: Vec<NodeId> = group.view().status.disks.keys().copied().collect();
+        let others = members.into_iter().filter(|node| *node != context.config.node && !context.down.has(*node));
+        join_all(others.map(|node| exchange(context.clone(), group.clone(), node, LAST_EXCHANGE_TIMEOUT))).await;
+    }
+    let is_stored = tokio::select! {
+        biased;
+        stored = store_marks(context) => stored.is_ok(),
+        () = context.sleep(LAST_STORE_TIMEOUT) => false,
+    };
+    if !is_stored {
+        tracing::warn!("the other nodes' latest acknowledgements were not stored, so their rollback may go undetected");
     }
 }

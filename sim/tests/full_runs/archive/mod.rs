@@ -226,7 +226,7 @@ fn a_slow_store_does_not_suspend_the_retention_of_the_folder() {
         let large: Vec<u8> = (0..8_000).flat_map(|_| rng.next_u64().to_le_bytes()).collect();
         cluster.client.put("large", large).level(Level::All).await.unwrap();
         cluster.bucket.state().extra_latency_micros = SECOND_MICROS;
-        for _ in 0..50 {
+        for _ in 0..65 {
             cluster.write_for(4 * SECOND_MICROS).await;
             for node in NODES {
                 // Also the one in upload, the next to upload, and two that were made since the last pruning.

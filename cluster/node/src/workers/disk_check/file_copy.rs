@@ -44,7 +44,7 @@ impl DiskCheck {
             || can_clear_copy(status.voters.len(), keepers.len(), answered)
     }
 
-    /// Whether the original may have gone on in the same run. A witness that stops forgets its last second, so none can rule that out.
+    /// Whether the original may have gone on in the same run. A witness that crashes can forget the last writes, so none rules that out.
     /// After a shutdown, the original would have had to start again, which the metadata records.
     pub(super) fn is_copy_in_doubt(&self, status: &GroupStatus) -> bool {
         let own = self.context.witness.own();

@@ -225,7 +225,11 @@ impl Drill<'_> {
         let (victims, others) = nodes.split_at(self.rng.within(1..most.max(1) as u64 + 1) as usize);
         self.note(format!("snapshots of {victims:?}"));
         let snapshots: Vec<_> = victims.iter().map(|node| self.cluster.member(*node).machine.disk().copy()).collect();
-        self.go_on_without(others[0]).await?;
+        if self.rng.chance(1, 3) {
+            self.write_and_restart_witnesses(victims, others).await?;
+        } else {
+            self.go_on_without(others[0]).await?;
+        }
         self.round.damaged.extend(victims);
         for (node, snapshot) in victims.iter().copied().zip(snapshots) {
             self.stop(node).await;
@@ -246,6 +250,21 @@ impl Drill<'_> {
         self.wait(WITNESS_MICROS).await?;
         self.write(12).await;
         self.make_mistakes().await
+    }
+
+    /// Shuts the witnesses down right after a few writes. The victims stop before they could tell them again.
+    async fn write_and_restart_witnesses(&mut self, victims: &[NodeId], witnesses: &[NodeId]) -> Step {
+        self.write(6).await;
+        for node in witnesses {
+            self.shut_down(*node).await;
+        }
+        for node in victims {
+            self.stop(*node).await;
+        }
+        for node in witnesses {
+            self.start(*node);
+        }
+        self.wait(WITNESS_MICROS).await
     }
 
     async fn run_copy(&mut self, node: NodeId) -> Step {

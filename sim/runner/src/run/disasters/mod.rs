@@ -204,6 +204,14 @@ impl Drill<'_> {
         }
     }
 
+    async fn shut_down(&mut self, node: NodeId) {
+        if self.is_running(node) {
+            self.survey(node).await;
+            self.note(format!("{node} shuts down"));
+            self.cluster.shut_down(node).await;
+        }
+    }
+
     fn any_node(&mut self) -> NodeId {
         *self.rng.pick(&self.nodes).expect("some node survives")
     }

@@ -95,7 +95,7 @@ fn acknowledgement(request: &Request, node: NodeId) -> Option<Reply> {
         }
         Request::ClusterBackup(_) => Reply::ClusterBackup((BackupReply::Done, BackupState::default())),
         Request::ExchangeMarks(request) => {
-            Reply::ExchangeMarks(MarksSeen { marks: request.mark.into_iter().collect() })
+            Reply::ExchangeMarks(MarksSeen { marks: request.mark.into_iter().collect(), ..MarksSeen::default() })
         }
         Request::AwaitTransaction(request) if request.wounds => {
             Reply::AwaitTransaction(PhaseReply::from(Phase::Aborted))
