@@ -240,3 +240,35 @@ fn the_certificate_of_a_removed_node_is_no_administrator() {
     assert!(!succeeds("keyspace create after", "n2") && !succeeds("scan", "n2"));
     wait_until("n1 ends its connections with n2", || servers[0].log().contains("was revoked"));
 }
+
+#[test]
+fn the_certificate_of_a_removed_node_stays_revoked_when_a_new_voter_has_its_name() {
+    let folder = tempfile::tempdir().unwrap();
+    assert_eq!(run_in(&folder, "cert init n1 n2 n3").code, 0);
+    let addresses: Vec<String> = free_ports(4).into_iter().map(|port| format!("127.0.0.1:{port}")).collect();
+    let start = |node: &str, address: &str, holder: &str| {
+        let file = folder.path().join(format!("{holder}.yaml"));
+        let text =
+            format!("node: {node}\ndata: data-{holder}\nlisten: {address}\nsecurity: {{ certs: certs/{holder} }}\n");
+        fs::write(&file, text).unwrap();
+        serve(&file)
+    };
+    let administer = |words: &str| run_in(&folder, &format!("{words} --node {} --certs certs/root", addresses[0]));
+    let three_vote = || administer("cluster status").out.matches("voter").count() == 2;
+    fs::rename(folder.path().join("certs/n3"), folder.path().join("certs/former")).unwrap();
+    let _others = [start("n1", &addresses[0], "n1"), start("n2", &addresses[1], "n2")];
+    let former = start("n3", &addresses[2], "former");
+    assert_eq!(run_in(&folder, &format!("cluster init n1={} --certs certs/root", addresses[0])).code, 0);
+    wait_until("n2 is added", || administer(&format!("cluster add n2 {}", addresses[1])).code == 0);
+    wait_until("n3 is added", || administer(&format!("cluster add n3 {}", addresses[2])).code == 0);
+    wait_until("three vote", three_vote);
+    former.stop();
+    wait_until("n3 is removed", || administer("cluster remove n3").code == 0);
+
+    assert_eq!(run_in(&folder, "cert node n3").code, 0);
+    let _new = start("n3", &addresses[3], "n3");
+    wait_until("the new n3 is added", || administer(&format!("cluster add n3 {}", addresses[3])).code == 0);
+    wait_until("three vote again", three_vote);
+    let former = start("n3", &addresses[2], "former");
+    wait_until("the former n3 is refused", || (former.log() + &former.greeting).contains("was revoked"));
+}
