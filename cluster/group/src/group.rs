@@ -90,7 +90,7 @@ struct Shared {
     waits_for: ArcSwapOption<String>,
     out_of_service: ArcSwapOption<String>,
     is_held_back: AtomicBool,
-    is_file_copy: Arc<AtomicBool>,
+    may_be_stale: Arc<AtomicBool>,
     /// How many changes of the configured addresses were sent to the task, and how many `moved` reflects.
     addresses_sent: AtomicU64,
     addresses_published: AtomicU64,
@@ -187,7 +187,7 @@ impl Group {
                 waits_for: ArcSwapOption::empty(),
                 out_of_service: ArcSwapOption::empty(),
                 is_held_back: AtomicBool::new(false),
-                is_file_copy: participant.is_file_copy.clone(),
+                may_be_stale: participant.may_be_stale.clone(),
                 awaits_move: AtomicBool::new(false),
                 moved: ArcSwapOption::empty(),
                 is_rolled_back: AtomicBool::new(false),

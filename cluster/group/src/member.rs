@@ -142,8 +142,8 @@ pub(super) struct Participant {
     pub(super) move_pacing: Arc<MovePacing>,
     addresses: Addresses,
     clearance: Clearance,
-    /// Whether the data directory is a copy of the member's files, and too few witnesses have answered to rule out that it is old.
-    pub(super) is_file_copy: Arc<AtomicBool>,
+    /// Whether the data directory is a copy of the member's files, or was rolled back, so that its log may lack entries.
+    pub(super) may_be_stale: Arc<AtomicBool>,
     affiliation: Affiliation,
     bootstrap: Bootstrap,
     survivors: Survivors,
@@ -195,7 +195,7 @@ impl Participant {
             move_pacing: Arc::default(),
             addresses: Addresses::new(found.listened),
             clearance: Clearance::default(),
-            is_file_copy: Arc::default(),
+            may_be_stale: Arc::default(),
             affiliation: Affiliation::new(local.now()),
             bootstrap: Bootstrap::default(),
             survivors: Survivors::default(),
@@ -230,7 +230,7 @@ impl Participant {
                 // After a restore, no other member can answer before this one has led.
                 && self.local.metadata.has_started(self.local.node)
         };
-        (self.is_file_copy.load(Ordering::Acquire) || has_moved())
+        (self.may_be_stale.load(Ordering::Acquire) || has_moved())
             && self.restored.is_none()
             && self.local.metadata.supports(Feature::Witnesses)
             // A new disk that is still replaying the log sees the records of its predecessor, and must go on.
@@ -474,9 +474,9 @@ impl Participant {
         let node = self.local.node;
         match (self.clearance, self.moved()) {
             _ if self.survivors.is_removed => Some("the node was removed from the cluster; stop it".to_string()),
-            _ if self.is_file_copy.load(Ordering::Acquire) && self.is_held_back() => Some(format!(
-                "the data directory is a copy of files, and may lack writes that {node} has acknowledged; start the other \
-                 voters, which can tell. If they are lost, run `stormglass cluster recover`"
+            _ if self.may_be_stale.load(Ordering::Acquire) && self.is_held_back() => Some(format!(
+                "the data directory is a copy of files or a snapshot, and may lack writes that {node} has acknowledged; \
+                 start the other voters, which can tell. If they are lost, run `stormglass cluster recover`"
             )),
             (Clearance::Pending, Some(_)) if self.is_held_back() => Some(format!(
                 "{node} has a new address, and waits for another member to confirm that it is not a copy; if all are lost, run \

@@ -70,10 +70,10 @@ impl Group {
         let _ = self.shared.inbox.send(Event::Clearance(clearance)).await;
     }
 
-    /// Keeps the member out of Raft while its data directory may be an old copy of its files, or lets it back in.
+    /// Keeps the member out of Raft while its data directory may be an old copy, or lets it back in.
     #[doc(hidden)]
-    pub fn hold_back_as_file_copy(&self, holds: bool) {
-        self.shared.is_file_copy.store(holds, Ordering::Release);
+    pub fn hold_back_as_stale(&self, holds: bool) {
+        self.shared.may_be_stale.store(holds, Ordering::Release);
     }
 
     /// Whether [`Self::moved`] reflects the configured addresses. Until then a copy of the member would pass for the original.

@@ -153,7 +153,7 @@ impl Participant {
     /// An operator has chosen this process, whatever it may be a copy of.
     fn clear_by_operator(&mut self) {
         self.clearance = Clearance::Cleared;
-        self.is_file_copy.store(false, std::sync::atomic::Ordering::Release);
+        self.may_be_stale.store(false, std::sync::atomic::Ordering::Release);
     }
 
     /// The response to a request that must not rejoin, or does not ask to.

@@ -69,14 +69,17 @@ impl Witness {
     }
 
     /// Compares the marks that `from` has `seen` with this disk, which is at `current` now. `stored` is a mark that it has on its disk.
-    pub fn hear(&self, from: NodeId, stored: Option<Mark>, seen: &[Mark], current: u64) {
+    /// Returns whether this is the first contradiction.
+    pub fn hear(&self, from: NodeId, stored: Option<Mark>, seen: &[Mark], current: u64) -> bool {
         let mut own = self.own();
         own.answered.insert(from, stored);
         own.is_in_doubt |= seen.iter().any(|mark| !own.runs.knows(mark.run));
-        if seen.iter().any(|mark| own.runs.is_contradicted_by(*mark, current)) {
+        let is_first = !own.is_contradicted && seen.iter().any(|mark| own.runs.is_contradicted_by(*mark, current));
+        if is_first {
             own.is_contradicted = true;
             self.contradiction.notify_one();
         }
+        is_first
     }
 
     pub fn is_contradicted(&self) -> bool {
@@ -94,6 +97,11 @@ impl Witness {
 impl Comparison {
     pub fn has_answered(&self, node: NodeId) -> bool {
         self.answered.contains_key(&node)
+    }
+
+    /// Whether `node` may have seen more of this disk, and has not said yet.
+    pub fn awaits(&self, node: NodeId) -> bool {
+        !self.runs.is_first() && !self.has_answered(node)
     }
 
     /// Whether all of `others` have answered, and know of nothing that this disk lacks.

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use stormglass_group::Group;
-use stormglass_world::{Delivery, Lane, Tasks, World};
+use stormglass_world::{Delivery, Lane, Tasks, World, probe};
 
 use crate::access::Credential;
 use crate::api::Encoding;
@@ -19,7 +19,7 @@ use crate::metrics::Metrics;
 use crate::rpc::{Duplicates, RecentRequests};
 use crate::service::{Incoming, ReplicaService, ReplyTo, Service};
 use crate::wire::MetadataAsk;
-use crate::workers::GossipInbox;
+use crate::workers::{GossipInbox, may_elect_with};
 use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
@@ -118,6 +118,9 @@ impl Inbox {
             (Message::Reply(reply), _) => {
                 context.coordinator().note_reply(node);
                 self.count_if_late(context.forwarded.deliver(header.request, node, reply));
+            }
+            (Message::Raft(raft, _), Some(group)) if raft.is_of_election() && !may_elect_with(context, group, node) => {
+                probe("witness: an election waits for a member's marks");
             }
             (Message::Raft(raft, acknowledgements), Some(group)) => group.deliver_raft(node, raft, acknowledgements),
             (Message::Identity(identity, responder), Some(group)) => group.deliver_identity(node, identity, responder),

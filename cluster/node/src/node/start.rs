@@ -93,7 +93,7 @@ impl Parts {
         let group = Group::start(world.clone(), config.node, &config.data, founding).await?;
         // A restored directory and a new disk id have rules of their own.
         let is_file_copy = is_copy && !group.is_restored() && group.starts() > 1;
-        group.hold_back_as_file_copy(is_file_copy);
+        group.hold_back_as_stale(is_file_copy);
         if is_copy {
             forget_series(&db).await;
         }

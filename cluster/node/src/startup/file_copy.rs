@@ -5,7 +5,7 @@
 //!   rsync over the original       the newest log segment was modified before it was created
 //! ```
 //!
-//! A copy takes part in nothing until its witnesses have answered (`workers/disk_check/file_copy.rs`). A snapshot of the whole device
+//! A copy takes part in nothing until its witnesses have answered (`workers/disk_check/doubt.rs`). A snapshot of the whole device
 //! looks like the original after a power loss, and is not found here.
 
 use std::path::Path;

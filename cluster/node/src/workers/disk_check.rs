@@ -12,7 +12,7 @@
 //! A snapshot taken since the last start has the current incarnation. It is replaced likewise, at any time, if another member shows
 //! that it lacks log entries that the disk acknowledged. If it lacks only rows, `disk_check/rows.rs` has it rebuilt in place.
 
-mod file_copy;
+mod doubt;
 mod rows;
 
 use std::sync::Arc;
@@ -22,7 +22,7 @@ use serde::de::DeserializeOwned;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Instant, Rng, World, probe};
 
-use self::file_copy::FileCopy;
+use self::doubt::Doubt;
 use super::incarnation::Incarnation;
 use crate::Feature;
 use crate::context::NodeContext;
@@ -86,7 +86,7 @@ pub(crate) struct DiskCheck {
     /// Whether the group has recorded this incarnation and address.
     is_done: bool,
     clearance: Clearance,
-    file_copy: Option<FileCopy>,
+    doubt: Option<Doubt>,
     grace_ends: Instant,
     /// Generates ids for runs and former disks.
     ids: Rng,
@@ -97,7 +97,7 @@ impl DiskCheck {
         let client = context.world.rng("started").next_u64();
         let ids = context.world.rng("rollbacks");
         Self {
-            file_copy: is_file_copy.then(|| FileCopy::new(group.view().status.cluster)),
+            doubt: is_file_copy.then(|| Doubt::of_file_copy(group.view().status.cluster)),
             grace_ends: context.world.clock().now() + rows::GRACE,
             context,
             group,

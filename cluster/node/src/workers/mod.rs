@@ -48,7 +48,7 @@ pub(crate) use self::slow_nodes::SlowNodeDetector;
 pub(crate) use self::stamp_bound::StampBoundScan;
 pub(crate) use self::streaming::{Streaming, StreamingStatus};
 pub(crate) use self::timekeeping::{ClockComparison, TimeWriter};
-pub(crate) use self::witness::{MarkExchange, MarkWriter, begin_run, hand_over_marks};
+pub(crate) use self::witness::{MarkExchange, MarkWriter, begin_run, hand_over_marks, may_elect_with};
 use crate::context::NodeContext;
 use crate::hints::Hints;
 use crate::repair::Repairs;

@@ -112,6 +112,13 @@ impl MarkExchange {
     }
 }
 
+/// Whether this node may vote for `node`, or count its vote. Not before that member has said what it has seen: a rolled-back voter and
+/// one that missed the same changes would fork the metadata.
+pub(crate) fn may_elect_with(context: &NodeContext, group: &Group, node: NodeId) -> bool {
+    let is_asked = group.placement().supports(Feature::Witnesses) && group.view().status.disks.contains_key(&node);
+    !is_asked || !context.witness.own().awaits(node)
+}
+
 async fn exchange(context: Arc<NodeContext>, group: Group, node: NodeId, timeout: Duration) {
     let mark = context.coordinator().replica().mark();
     let reply = context.call_node(node, ExchangeMarks { mark }, timeout).await;
@@ -122,7 +129,10 @@ async fn exchange(context: Arc<NodeContext>, group: Group, node: NodeId, timeout
         context.witness.note(node, theirs);
     }
     let stored = if seen.is_unsaved { None } else { mark };
-    context.witness.hear(node, stored, &seen.marks, coordinator.replica().acknowledged().sequence());
+    if context.witness.hear(node, stored, &seen.marks, coordinator.replica().acknowledged().sequence()) {
+        // Its log was rolled back too. `disk_check/doubt.rs` lets it vote again.
+        group.hold_back_as_stale(true);
+    }
     let status = &group.view().status;
     let others = status.disks.keys().copied().filter(|member| *member != status.node);
     // A process at a new address may be a copy, which only `disk_check.rs` can rule out.

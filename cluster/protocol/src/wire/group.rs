@@ -367,6 +367,11 @@ impl GroupMessage {
         Self { cluster, from_disk, to_disk, term: message.term, address: String::new(), follows: 0, said: Some(said) }
     }
 
+    /// Whether it asks for a vote, or grants or denies one.
+    pub fn is_of_election(&self) -> bool {
+        matches!(self.said, Some(Said::PreVote(_) | Said::PreVoted(_) | Said::Vote(_) | Said::Voted(_)))
+    }
+
     /// Whether this is a reply to another message, and so counts as its sender's vote or acknowledgement.
     pub fn is_answer(&self) -> bool {
         matches!(

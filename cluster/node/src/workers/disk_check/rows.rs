@@ -28,10 +28,7 @@ impl DiskCheck {
         let clock = self.context.world.clock();
         let deadline = self.grace_ends.max(clock.now() + GRACE_MIN);
         loop {
-            let is_silent = |node: &NodeId| {
-                let own = witness.own();
-                *node != status.node && !own.runs.is_first() && !own.has_answered(*node)
-            };
+            let is_silent = |node: &NodeId| *node != status.node && witness.own().awaits(*node);
             let silent: Vec<NodeId> = status.disks.keys().copied().filter(is_silent).collect();
             if silent.is_empty() || witness.is_contradicted() || clock.now() >= deadline {
                 return silent;
@@ -47,7 +44,7 @@ impl DiskCheck {
             let status = self.group.view().status.clone();
             silent = self.silent_witnesses(&status).await;
             if self.context.witness.is_contradicted() {
-                return self.rebuild_in_place(disk, "was rolled back; it lacks").await;
+                return self.may_vote() && self.rebuild_in_place(disk, "was rolled back; it lacks").await;
             }
             if status.voters.iter().filter(|voter| !silent.contains(voter)).count() < majority(status.voters.len())
                 || !self.has_witnesses_of_copy(&status)
@@ -74,7 +71,8 @@ impl DiskCheck {
         let Ok(Answer::Changed { index }) = answer else { return false };
         // Until then the node would serve in the epoch in which it counts as complete.
         while self.group.view().status.applied < index {
-            if self.group.is_rolled_back() {
+            // A member that is held back applies nothing.
+            if self.group.is_rolled_back() || !self.may_vote() {
                 return false;
             }
             self.context.sleep(POLL).await;
@@ -89,6 +87,7 @@ impl DiskCheck {
     /// Forgets the runs before a rebuild.
     pub(super) async fn renew(&mut self, disk: u64) {
         self.context.witness.own().renew(disk, self.ids.next_u64());
+        self.group.hold_back_as_stale(false);
         publish_run(&self.context).await;
         self.accept_files().await;
     }
