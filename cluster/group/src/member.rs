@@ -230,7 +230,9 @@ impl Participant {
                 // After a restore, no other member can answer before this one has led.
                 && self.local.metadata.has_started(self.local.node)
         };
-        (self.may_be_stale.load(Ordering::Acquire) || has_moved())
+        // A leader that is contradicted has been elected already, and could not step down while it is held back.
+        let may_be_stale = self.may_be_stale.load(Ordering::Acquire) && !self.local.machine.is_leader();
+        (may_be_stale || has_moved())
             && self.restored.is_none()
             && self.local.metadata.supports(Feature::Witnesses)
             // A new disk that is still replaying the log sees the records of its predecessor, and must go on.

@@ -13,13 +13,17 @@ mod runs;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use tokio::sync::Notify;
 
 pub use self::marks::Marks;
 pub use self::runs::Runs;
 use stormglass_protocol::wire::Mark;
-use stormglass_world::NodeId;
+use stormglass_world::{Instant, NodeId};
+
+/// How long an election waits for a member's marks. A voter that has no metadata yet can vote, but cannot answer.
+const ELECTION_DELAY_MAX: Duration = Duration::from_secs(2);
 
 /// What this node has seen of the others, and what they have seen of it.
 #[derive(Debug, Default)]
@@ -40,6 +44,8 @@ pub struct Comparison {
     pub was_closed: bool,
     /// The nodes that have answered this process, each with the latest mark that it is known to have stored.
     answered: BTreeMap<NodeId, Option<Mark>>,
+    /// When each node that had not answered first sent an election message.
+    electing_since: BTreeMap<NodeId, Instant>,
     is_contradicted: bool,
     /// Whether a node has seen a run that this disk does not know. Only the metadata group can tell whether it was an earlier one.
     is_in_doubt: bool,
@@ -104,6 +110,12 @@ impl Comparison {
         !self.runs.is_first() && !self.has_answered(node)
     }
 
+    /// Whether this node may vote for `node`, or count its vote. That member should first say what it has seen: a rolled-back voter and
+    /// one that missed the same changes would fork the metadata.
+    pub fn may_elect_with(&mut self, node: NodeId, now: Instant) -> bool {
+        !self.awaits(node) || now >= *self.electing_since.entry(node).or_insert(now) + ELECTION_DELAY_MAX
+    }
+
     /// Whether all of `others` have answered, and know of nothing that this disk lacks.
     pub fn is_vouched_for(&self, mut others: impl Iterator<Item = NodeId>) -> bool {
         !self.is_contradicted && !self.is_in_doubt && others.all(|node| self.has_answered(node))
@@ -133,4 +145,23 @@ pub fn keepers(own: NodeId, voters: &[NodeId], members: impl Iterator<Item = Nod
 /// Whether a copy of a disk has heard from enough of its `keepers`: from a majority of the voters without itself, if there are so many.
 pub fn can_clear_copy(voters: usize, keepers: usize, answered: usize) -> bool {
     answered >= keepers.min(voters / 2 + 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_election_waits_for_a_member_to_answer_but_not_for_ever() {
+        let witness = Witness::default();
+        let start = Instant::from_micros(5);
+        assert!(witness.own().may_elect_with(NodeId(2), start), "no node has seen a first run");
+
+        witness.own().runs = Runs::started(Some(Runs::started(None, 7, 0, 1)), 7, 800, 2);
+        assert!(!witness.own().may_elect_with(NodeId(2), start) && !witness.own().may_elect_with(NodeId(3), start));
+        witness.hear(NodeId(2), None, &[], 0);
+        assert!(witness.own().may_elect_with(NodeId(2), start));
+        assert!(!witness.own().may_elect_with(NodeId(3), start + ELECTION_DELAY_MAX / 2));
+        assert!(witness.own().may_elect_with(NodeId(3), start + ELECTION_DELAY_MAX));
+    }
 }

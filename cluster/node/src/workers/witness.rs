@@ -16,7 +16,7 @@ use futures_util::future::join_all;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_group::Group;
-use stormglass_world::{AnyWorld, Tasks, World, probe};
+use stormglass_world::{AnyWorld, Clock, Tasks, World, probe};
 
 use crate::Feature;
 use crate::api::ExchangeMarks;
@@ -112,11 +112,10 @@ impl MarkExchange {
     }
 }
 
-/// Whether this node may vote for `node`, or count its vote. Not before that member has said what it has seen: a rolled-back voter and
-/// one that missed the same changes would fork the metadata.
+/// Whether to deliver an election message from `node`.
 pub(crate) fn may_elect_with(context: &NodeContext, group: &Group, node: NodeId) -> bool {
     let is_asked = group.placement().supports(Feature::Witnesses) && group.view().status.disks.contains_key(&node);
-    !is_asked || !context.witness.own().awaits(node)
+    !is_asked || context.witness.own().may_elect_with(node, context.world.clock().now())
 }
 
 async fn exchange(context: Arc<NodeContext>, group: Group, node: NodeId, timeout: Duration) {
@@ -176,6 +175,9 @@ async fn store_marks(context: &NodeContext) -> Result<(), engine::Error> {
     let marks = context.witness.marks().clone();
     if !marks.unsaved().is_empty() {
         context.db().put(system_key(MARKS), encode(&marks)).await?;
+        if !context.coordinator().replica().syncs_every_write() {
+            context.db().sync().await?;
+        }
         context.witness.marks().note_saved(&marks);
     }
     Ok(())

@@ -64,13 +64,13 @@ impl DiskCheck {
         let has_witnesses = self.has_witnesses_of_copy(&status);
         let Some(copy) = &mut self.doubt else { return true };
         let now = self.context.world.clock().now();
-        let is_other_leader = status.leader.is_some_and(|leader| leader != status.node);
+        let has_leader = status.leader.is_some();
         let awaits_election = status.voters.len() > 2 && copy.cluster == status.cluster;
         let has_waited = has_witnesses && (!awaits_election || now >= *copy.votes_from.get_or_insert(now + ELECTION));
-        if is_other_leader || has_waited {
+        if has_leader || has_waited {
             self.group.hold_back_as_stale(false);
         }
-        is_other_leader || has_waited
+        has_leader || has_waited
     }
 
     /// Call once the disk is known to be current, or is rebuilt.
