@@ -7,11 +7,12 @@ set -u
 name=$1 shard=$2 out=$3
 shift 3
 own=$out/shard-${shard%/*}
-# One of 10^8 blocks of 10^7 seeds, all below 10^15.
+# One of 10^8 blocks of 10^7 seeds.
 block=$(($(printf %s "$name" | cksum | cut -d ' ' -f 1) % 100000000 * 10000000))
 status=0
 
 # campaign DIRECTORY SEED_OFFSET ARGUMENT...: a failure does not keep the later campaigns from running.
+# The offset keeps two campaigns of generated scenarios from running the same seed.
 campaign() {
     directory=$own/$1 first=$(($2 + block))
     shift 2
@@ -24,8 +25,8 @@ campaign() {
 
 campaign library 0 "$@"
 campaign swarm 0 swarm "$@"
-campaign transactions 1000000000000000 swarm "$@"
-campaign tables 2000000000000000 swarm "$@"
+campaign transactions 1000000000000000 swarm --with transactions "$@"
+campaign tables 2000000000000000 swarm --with tables "$@"
 
 # Where the shards share DIR, the last to finish writes the report.
 if touch "$own/finished" && [ "$(find "$out"/shard-*/finished | wc -l)" -eq "${shard#*/}" ]; then

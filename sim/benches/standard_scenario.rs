@@ -9,12 +9,12 @@ mod timed;
 use std::path::Path;
 
 use reports::facts::Verdict;
-use sim::{run, scenario};
+use sim::scenario::Scenario;
 
 fn main() {
-    let plan = scenario::find(Path::new("standard")).unwrap();
+    let plan = Scenario::find(Path::new("standard")).unwrap();
     let millis = timed::timed("60 virtual seconds", 10, || {
-        let run = run::run(&plan, 42);
+        let run = plan.run(42);
         assert_eq!(run.facts.verdict, Verdict::Holds);
         run.trace
     });

@@ -77,7 +77,7 @@ fn what_fails_is_shrunk_to_a_scenario_that_fails_in_another_process() {
     let shrunk = out.join(summary["causes"][0]["file"].as_str().unwrap());
 
     assert_eq!(storm(&["run", shrunk.to_str().unwrap(), "--json"], 1).json()["verdict"], "fails");
-    let plan = sim::scenario::load(&shrunk).unwrap();
+    let plan = sim::scenario::Scenario::load(&shrunk).unwrap();
     let operations = plan.workload.operations.len();
     assert!((2..45).contains(&operations) && plan.faults.len() <= 1, "{}", std::fs::read_to_string(&shrunk).unwrap());
 

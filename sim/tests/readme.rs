@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use reports::facts::Verdict;
-use sim::{run, scenario};
+use sim::scenario::Scenario;
 
 use crate::program::root;
 
@@ -28,9 +28,9 @@ fn the_example_scenario_holds() {
     let page = page("scenarios/README.md");
     let example = page.split("```yaml\n").find(|block| block.starts_with("name:")).unwrap();
     let example = example.split("```").next().unwrap();
-    let plan = scenario::parse("scenarios/README.md", example).unwrap_or_else(|error| panic!("{error}"));
+    let plan = Scenario::parse("scenarios/README.md", example).unwrap_or_else(|error| panic!("{error}"));
     for seed in 1..=5 {
-        let facts = run::run(&plan, seed).facts;
+        let facts = plan.run(seed).facts;
         assert_eq!(facts.verdict, Verdict::Holds, "seed {seed}: {:?}", facts.expectations);
     }
 }
@@ -43,8 +43,8 @@ fn the_first_command_gives_the_trace_that_is_shown() {
         panic!("the first command names a scenario and a seed: {command}");
     };
     let shown = page.lines().find_map(|line| line.strip_prefix("trace ")).unwrap();
-    let plan = scenario::find(Path::new(name)).unwrap_or_else(|error| panic!("{error}"));
-    let trace = run::run(&plan, seed.parse().unwrap()).trace.to_string();
+    let plan = Scenario::find(Path::new(name)).unwrap_or_else(|error| panic!("{error}"));
+    let trace = plan.run(seed.parse().unwrap()).trace.to_string();
     assert_eq!(trace, shown, "README.md is out of date: paste the current output of `{command}`");
 }
 
@@ -54,7 +54,7 @@ fn the_manual_cites_scenarios_with_a_metadata_group_and_a_fixed_ring_is_delibera
     let cited = page("README.md") + &page("cluster/docs/guarantees.md");
     let mut fixed_rings = 0;
     for entry in scenarios::LIBRARY {
-        if !scenario::parse(entry.name, entry.text).unwrap().cluster.metadata {
+        if !Scenario::parse(entry.name, entry.text).unwrap().cluster.metadata {
             assert!(entry.text.contains("metadata: false"), "{}: add `metadata: true` to `cluster`", entry.name);
             assert!(!cited.contains(entry.name), "{} is cited, but has a fixed ring", entry.name);
             fixed_rings += 1;

@@ -23,7 +23,6 @@
 #[doc(hidden)]
 pub mod aim;
 pub mod campaign;
-mod compat;
 mod declared;
 mod difference;
 pub mod errors;
@@ -54,7 +53,6 @@ pub use serde_json::{Value, json};
 pub use stormglass_runtime::{self as runtime, BlockingFile, CountingAllocator, Listener, Stream};
 pub use stormglass_world::{self as world, Limit, NodeId, Rng, invariant, probe};
 
-pub use self::compat::Campaign;
 pub use self::executor::Executor;
 #[doc(hidden)]
 pub use self::executor::Spawner;

@@ -20,7 +20,6 @@
 
 mod causes;
 mod clock;
-mod compat;
 mod confined;
 mod counters;
 mod current;
@@ -61,7 +60,6 @@ pub use self::causes::{CauseLog, Deed, Step};
 #[doc(hidden)]
 pub use self::clock::Skew;
 pub use self::clock::{ClockControl, SimulatedClock, WALL_ZERO_MICROS};
-pub use self::compat::{Laboratory, laboratory_rng};
 pub use self::counters::{Counters, DiskCounters, SeatCounters};
 #[doc(hidden)]
 pub use self::disk::Auditor;

@@ -4,36 +4,39 @@ use std::sync::{Mutex, PoisonError};
 
 use cluster::coordinator::Level;
 use reports::cap::CapRun;
-use sim::cap::{Case, Cell, Done, Fault, Settings, measure, survey};
+use sim::cap::{Case, Condition, Done, Keys, Settings, survey_cases};
 
 const SETTINGS: Settings = Settings { seed: 3, duration_micros: Settings::DURATION_MICROS_MIN };
 
+fn at_level_one(fault: Condition) -> Case {
+    Case { nodes: 3, read: Level::ONE, write: Level::ONE, fault, keys: Keys::Rows }
+}
+
 #[test]
 fn jobs_change_no_result_and_what_is_done_is_not_done_again() {
-    let cells =
-        [Fault::None, Fault::Flapping].map(|fault| Cell { nodes: 3, read: Level::ONE, write: Level::ONE, fault });
+    let cells = [Condition::None, Condition::Flapping].map(at_level_one);
     let heard = Mutex::new(Done::new());
-    let hear = |cell: &Cell, run: u64, measured: &CapRun| {
-        heard.lock().unwrap_or_else(PoisonError::into_inner).insert((cell.to_string(), run), measured.clone());
+    let hear = |cell: usize, run: u64, measured: &CapRun| {
+        heard.lock().unwrap_or_else(PoisonError::into_inner).insert((cells[cell].to_string(), run), measured.clone());
     };
-    let one = survey(&cells, &SETTINGS, 2, 1, &Done::new(), &hear);
+    let one = survey_cases(&cells, &SETTINGS, 2, 1, &Done::new(), &hear);
     let done = heard.into_inner().unwrap_or_else(PoisonError::into_inner);
     assert_eq!((one.len(), one[0].len(), done.len()), (2, 2, 4));
-    let nothing = |cell: &Cell, run: u64, _: &CapRun| panic!("{cell} {run} was repeated");
-    assert_eq!(survey(&cells, &SETTINGS, 2, 2, &done, &nothing), one);
-    assert_eq!(survey(&cells, &SETTINGS, 2, 2, &Done::new(), &|_, _, _| {}), one);
+    let nothing = |cell: usize, run: u64, _: &CapRun| panic!("{cell} {run} was repeated");
+    assert_eq!(survey_cases(&cells, &SETTINGS, 2, 2, &done, &nothing), one);
+    assert_eq!(survey_cases(&cells, &SETTINGS, 2, 2, &Done::new(), &|_, _, _| {}), one);
 }
 
 #[test]
 fn every_stale_read_is_among_those_of_its_age() {
-    let cell = Cell { nodes: 3, read: Level::ONE, write: Level::ONE, fault: Fault::MinorityCutOff };
-    let measured = measure(&cell, &SETTINGS, 0);
+    let cell = at_level_one(Condition::MinorityCutOff);
+    let measured = cell.measure(&SETTINGS, 0);
     assert!(measured.stale > 0, "reads at level one are stale on the isolated side");
     let classes = measured.reads_by_age.iter().zip(&measured.stale_by_age);
     assert!(classes.clone().all(|(reads, stale)| stale <= reads), "{measured:?}");
     assert_eq!(measured.stale_by_age.iter().sum::<u64>(), measured.stale);
     assert_eq!(measured.reads_by_age.iter().sum::<u64>(), measured.examined);
-    assert_eq!(measured, measure(&cell, &SETTINGS, 0));
+    assert_eq!(measured, cell.measure(&SETTINGS, 0));
 }
 
 #[test]

@@ -97,7 +97,6 @@ fn latency_counts_timeouts_unless_it_is_told_not_to() {
     assert_eq!(row(&run("").run(1).facts, "latency").held, Held::No);
     let lenient = run(", include_failed: false");
     assert_eq!(lenient.run(1).facts.verdict, Verdict::Holds);
-    assert_eq!(sim::scenario::Scenario::from(&lenient.to_plan()), lenient);
 }
 
 #[test]

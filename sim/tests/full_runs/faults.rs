@@ -2,7 +2,7 @@
 //! refuses to start is reported instead of awaited.
 
 use reports::facts::{Held, Verdict};
-use sim::run::{Run, run};
+use sim::run::Run;
 
 use super::row;
 
@@ -16,8 +16,8 @@ fn run_in(cluster: &str, lines: &str) -> Run {
          workload: {{ duration: 4s, rate: 200/s, value_bytes: 100..300 }}\nexpect: {{ converged: true }}\n\
          at_least: {{ read: 10, write: 10 }}\n{lines}"
     );
-    let plan = sim::scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"));
-    run(&plan, 5)
+    let plan = sim::scenario::Scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"));
+    plan.run(5)
 }
 
 /// Fault variants that the example in the fault's declaration does not cover.

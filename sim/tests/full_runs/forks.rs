@@ -28,7 +28,7 @@ fn run(faults: &[&str], expect: &str, compacts: bool, seed: u64) -> Vec<Expectat
          faults: [{{ at: 3s, crash: {{ node: n3, down: 6500ms }} }}, {}]\nexpect: {{ {expect} }}\n",
         faults.join(", ")
     );
-    sim::run::run(&sim::scenario::parse("x.yaml", &text).expect("a valid scenario"), seed).facts.expectations
+    sim::scenario::Scenario::parse("x.yaml", &text).expect("a valid scenario").run(seed).facts.expectations
 }
 
 fn assert_only_metadata_forks(faults: &[&str], compacts: bool, seed: u64) {

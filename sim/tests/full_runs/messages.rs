@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 
 use sim::run::Study;
-use sim::scenario::Scenario;
 use sim::world::Deed;
 
 use super::scenario;
@@ -20,7 +19,6 @@ fn transactions_and_feed_reads_are_selected_by_their_own_names() {
              - {{ when: {{ message: client_transaction }}, for: 1s, slow_disk: {{ node: n1, by: 2 }} }}\n\
              expect: {{ converged: true }}"
         ));
-        assert_eq!(Scenario::from(&plan.to_plan()), plan);
         (1..=4).map(|seed| plan.run(seed).facts.faults.iter().filter(|fault| fault.met > 0).count()).collect::<Vec<_>>()
     };
     // The seed decides whether a feed is read, and whether invalid requests, some of them transactions, are sent.

@@ -7,8 +7,7 @@ use cluster::world::NodeId;
 use reports::amplification::AmplificationFacts;
 use reports::facts::Verdict;
 use sim::amplify::{Config, facts};
-use sim::run::{engine_options, run};
-use sim::scenario::{Action, load};
+use sim::scenario::{Fault, Scenario};
 
 /// The prediction for a config, after checking that its scenario matches it and passes.
 #[track_caller]
@@ -16,8 +15,8 @@ fn foretold(config: &str, scenario: &str) -> AmplificationFacts {
     let house = Path::new(env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(house.join("amplify").join(config)).expect("the config file exists");
     let config = Config::parse(&text).expect("the config is valid");
-    let plan = load(&house.join("../scenarios").join(scenario)).expect("a scenario");
-    let (options, workload) = (engine_options(&plan, NodeId(1)), &plan.workload);
+    let plan = Scenario::load(&house.join("../scenarios").join(scenario)).expect("a scenario");
+    let (options, workload) = (plan.engine_options(NodeId(1)), &plan.workload);
     assert_eq!((&config.strategy, config.memtable_bytes), (&options.strategy, options.memtable_bytes as u64));
     assert_eq!(config.compaction_jobs, options.compaction_jobs);
     let writes = workload.operations_per_second * workload.duration_micros / 1_000_000;
@@ -28,12 +27,12 @@ fn foretold(config: &str, scenario: &str) -> AmplificationFacts {
     );
     let disk = config.pace.as_ref().expect("the config has a disk").disk_bytes_per_second;
     let throttled =
-        |action: &Action| matches!(action, Action::ThrottledDisk { bytes_per_second, .. } if *bytes_per_second == disk);
+        |action: &Fault| matches!(action, Fault::ThrottledDisk { bytes_per_second, .. } if *bytes_per_second == disk);
     assert!(
         plan.faults.iter().any(|fault| throttled(&fault.action)),
         "the config and the scenario have different disks"
     );
-    assert_eq!(run(&plan, plan.seed).facts.verdict, Verdict::Holds, "{scenario}");
+    assert_eq!(plan.run(plan.seed).facts.verdict, Verdict::Holds, "{scenario}");
     facts(&config, String::new(), None).expect("the engine can be measured")
 }
 

@@ -3,13 +3,13 @@
 
 use sim::campaign::shrink::{Evidence, concrete, operations_of};
 use sim::history::OperationKind;
-use sim::run::{Run, run};
-use sim::scenario::{ListedOperation, Plan, is_valid, parse, with_operations, write};
+use sim::run::Run;
+use sim::scenario::{ListedOperation, Scenario};
 
 /// A plan with these lines in addition to the required ones.
-fn plan(lines: &str) -> Plan {
+fn plan(lines: &str) -> Scenario {
     let text = format!("name: made up\nabout: For tests.\nexpect: {{ lost_writes: 0, converged: true }}\n{lines}");
-    parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"))
+    Scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"))
 }
 
 #[test]
@@ -19,7 +19,7 @@ fn a_run_of_the_concrete_plan_is_the_same_run() {
         \x20 - { at: 1s, crash: { node: any, down: 200ms..900ms } }\n";
     let plan = plan(lines);
     let made = concrete(&plan);
-    assert_eq!(run(&plan, plan.seed).trace, run(&made, plan.seed).trace);
+    assert_eq!(plan.run(plan.seed).trace, made.run(plan.seed).trace);
 }
 
 #[test]
@@ -27,12 +27,12 @@ fn a_run_of_the_listed_operations_sends_them_again() {
     let lines = "workload: { duration: 2s, rate: 50/s, value_bytes: 40, mix: { read: 5, write: 4, delete: 1 } }\n\
                  at_least: { read: 1, write: 1, delete: 1 }\n";
     let drawn = plan(lines);
-    let first = run(&drawn, 3);
+    let first = drawn.run(3);
     let operations = operations_of(&drawn, &first.history);
     assert!(operations.len() > 50);
-    let listed = with_operations(&drawn, operations.clone());
-    assert!(is_valid(&listed), "{}", write(&listed, &[]));
-    let second = run(&listed, 3);
+    let listed = drawn.with_operations(operations.clone());
+    assert!(listed.is_valid(), "{}", listed.to_yaml(&[]));
+    let second = listed.run(3);
     assert_eq!(operations_of(&listed, &second.history), operations);
     // The same sessions, keys and times give the same run, except for waits after the last operation.
     let outcomes =
@@ -46,8 +46,8 @@ fn a_run_that_reads_old_values_names_the_read_and_the_writes() {
                  at_least: { read: 1, write: 1 }\nfaults:\n  - { at: 1s, for: 2s, isolate: { node: n1 } }\n";
     let mut plan = plan(lines);
     plan.expect =
-        parse("y.yaml", "name: y\nabout: y\nexpect: { stale_reads: 0 }\n").expect("all required fields are set").expect;
-    let evidence = Evidence::of(&plan, &run(&plan, 1));
+        Scenario::parse("y.yaml", "name: y\nabout: y\nexpect: { stale_reads: 0 }\n").expect("all required fields are set").expect;
+    let evidence = Evidence::of_run(&plan, &plan.run(1));
     let (reads, writes): (Vec<&ListedOperation>, Vec<&ListedOperation>) =
         evidence.operations.iter().partition(|operation| operation.kind == OperationKind::Read);
     assert!(reads.len() == 1 && !writes.is_empty() && evidence.keys.len() == 1, "{evidence:?}");

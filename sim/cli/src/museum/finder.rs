@@ -29,7 +29,7 @@ use stormglass_runner::swarm::NAME as SWARM;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::child::{self, Ended};
-use super::compat::check_of_campaign;
+use super::failed_check::check_of_campaign;
 use super::switch::VARIABLE;
 use crate::{Failed, named};
 

@@ -14,9 +14,9 @@
 
 mod anchor;
 mod child;
-mod compat;
 mod directed;
 mod draw;
+mod failed_check;
 mod finder;
 mod generated;
 #[expect(dead_code, unreachable_pub, reason = "only the scratch copy calls it")]

@@ -12,7 +12,7 @@ use slatedb::config::{MergeOptions, PutOptions, ReadOptions, ScanOptions, Ttl, W
 use slatedb::{Db, DbReadOps, Error, IsolationLevel, IterationOrder, ValueDeletable, WriteBatch, WriteHandle};
 use stormglass_harness::{Rng, always, invariant, setting};
 
-use crate::compat;
+use crate::releases;
 use crate::rows::{LEDGER, Rows, collect, number, value};
 
 /// Holds the number of the reference. It sorts after the other keys.
@@ -107,7 +107,7 @@ impl Ledger {
     pub async fn advance(&self, db: &Db, rng: &mut Rng) -> Result<(), Error> {
         let current = db.get(&NUMBER).await?.as_deref().map(number);
         always("a durable change is kept", current.unwrap_or(0) >= self.references().durable);
-        let (old, snapshot) = (self.reference(current), compat::snapshot(db).await?);
+        let (old, snapshot) = (self.reference(current), releases::snapshot(db).await?);
         let (mut new, next) = (old.clone(), self.references().rows.len() as u64 + 1);
         let mut changes = draw_changes(&mut new, rng);
         changes.push((NUMBER, Change::Put(value(next, 0), PutOptions::default())));
@@ -158,7 +158,7 @@ async fn write_transaction(
     rng: &mut Rng,
 ) -> Result<Option<WriteHandle>, Error> {
     let level = if rng.chance(1, 2) { IsolationLevel::Snapshot } else { IsolationLevel::SerializableSnapshot };
-    let transaction = compat::begin(db, level).await?;
+    let transaction = releases::begin(db, level).await?;
     for (key, change) in changes {
         match change {
             Change::Put(value, options) => transaction.put_with_options(key, value, &options)?,

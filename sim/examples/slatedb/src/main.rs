@@ -4,12 +4,12 @@
 //! Beside them, the `ledger` changes other keys, and the actions in `views` and `maintenance` use the rest of the interface.
 
 mod builders;
-mod compat;
 mod ledger;
 mod maintenance;
 mod node;
 mod options;
 mod plugins;
+mod releases;
 mod rows;
 mod store;
 mod views;
@@ -137,7 +137,7 @@ async fn write(db: &Db, key: String, new: u64, value: Vec<u8>) -> Result<WriteHa
 
 async fn swap(db: &Db, key: String, expected: u64, new: u64, value: Vec<u8>) -> Result<WriteHandle, Error> {
     let level = if new.is_multiple_of(2) { IsolationLevel::Snapshot } else { IsolationLevel::SerializableSnapshot };
-    let transaction = compat::begin(db, level).await?;
+    let transaction = releases::begin(db, level).await?;
     if transaction.get(&key).await?.as_deref().map(number) != Some(expected) {
         return Err(Error::not_applied("it has another value"));
     }

@@ -15,7 +15,7 @@ use stormglass_tokio::time::sleep;
 use crate::builders::{PATH, cache_targets};
 use crate::node::Node;
 use crate::rows::{DRAINED, DROPPED, ERASED, EXPIRING, LEDGER, number, value};
-use crate::{compat, options};
+use crate::{options, releases};
 
 pub async fn flush_memtable(db: &Db) -> Result<(), slatedb::Error> {
     db.flush_with_options(FlushOptions { flush_type: FlushType::MemTable }).await
@@ -138,7 +138,7 @@ pub async fn conflict(node: &Node) -> Result<(), Error> {
     let (db, prefix, case) = (node.db(), node.new_key("w"), node.draw(6));
     let (contested, other) = (format!("{prefix}/1"), format!("{prefix}/2"));
     let level = if case < 2 { IsolationLevel::SerializableSnapshot } else { IsolationLevel::Snapshot };
-    let (first, second) = (compat::begin(&db, level).await?, compat::begin(&db, level).await?);
+    let (first, second) = (releases::begin(&db, level).await?, releases::begin(&db, level).await?);
     match case {
         0 | 4 => drop(second.get(&contested).await?),
         1 => drop(second.scan_prefix(&prefix, ..).await?.next().await?),

@@ -12,10 +12,10 @@ use stormglass_harness::{Error, always, setting};
 use stormglass_tokio::time::sleep;
 
 use crate::builders::{PATH, transformer};
-use crate::compat;
 use crate::maintenance::{flush_memtable, tables};
 use crate::node::Node;
 use crate::options::is;
+use crate::releases;
 use crate::rows::{Rows, number, value};
 
 const HOUR: Duration = Duration::from_secs(3_600);
@@ -32,7 +32,7 @@ pub async fn renew_snapshot(node: &Node) -> Result<(), Error> {
     if let Some((snapshot, rows)) = former {
         always("a snapshot does not change", node.rows_of(&*snapshot).await? == rows);
     }
-    let snapshot = compat::snapshot(&node.db()).await?;
+    let snapshot = releases::snapshot(&node.db()).await?;
     let rows = node.rows_of(&*snapshot).await?;
     *node.snapshot.lock()? = Some((snapshot, rows));
     Ok(())

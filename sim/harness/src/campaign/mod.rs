@@ -9,7 +9,6 @@
 //!
 //! A campaign runs on one machine. Use shards to distribute it.
 
-mod compat;
 mod driver;
 #[cfg(test)]
 mod fixtures;

@@ -19,7 +19,7 @@ use reports::facts::{ExpectationFact, Held, Verdict};
 use serde::{Deserialize, Serialize};
 use stormglass_check::check::AnomalyKind;
 
-use super::compat::{is_lower_bound, panic_location};
+use crate::panics::PANICKED_AT;
 
 /// The name of a violated invariant follows this in its row of a verdict.
 #[doc(hidden)]
@@ -190,6 +190,17 @@ fn word_without_numbers(word: &str) -> String {
         }
     }
     plain
+}
+
+/// The location of a panic, such as `wal/mod.rs:120`, from the note of a verdict line.
+fn panic_location(note: &str) -> Option<&str> {
+    let (_, rest) = note.split_once(PANICKED_AT)?;
+    Some(rest.split(": ").next().unwrap_or(rest))
+}
+
+/// Whether a verdict line demands a minimum number of anomalies.
+fn is_lower_bound(expectation: &ExpectationFact) -> bool {
+    expectation.demanded.starts_with('>') && !expectation.name.starts_with("availability")
 }
 
 #[cfg(test)]

@@ -259,3 +259,18 @@ impl FaultEntry {
         checker.fault(&yaml::load::tree(text).ok()?, &FieldPath::root())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fault::all;
+
+    #[test]
+    fn every_example_round_trips_through_yaml() {
+        for declared in all() {
+            let entry = FaultEntry::from_yaml(&format!("{{ at: 2s, {}: {} }}", declared.key, declared.example));
+            let entry = entry.unwrap_or_else(|| panic!("the example of `{}` is invalid", declared.key));
+            assert_eq!(FaultEntry::from_yaml(&entry.to_yaml()), Some(entry));
+        }
+    }
+}

@@ -9,7 +9,6 @@
 //!     given, write, dice                    parsing, serialization and random generation helpers
 //!   action      a fault as planned and as injected                  parts   their shared field types
 //!   entry       one entry under `faults`: start, duration, fault    trigger, conflicts
-//!   compat      the released `Action`, `Injection` and `FaultPlan`    variants  shared with `action`
 //!   manual      generates scenarios/FAULTS.md, the reference for scenario authors
 //! ```
 //!
@@ -29,7 +28,6 @@
 //! A fault that needs the database is declared as `Injected::ByDatabase`, and gets an arm in `sim/runner/src/run/inject.rs`.
 
 mod action;
-mod compat;
 mod conflicts;
 mod declaration;
 #[doc(hidden)]
@@ -47,12 +45,10 @@ mod read_only_disk;
 mod site;
 mod stalled_disk;
 mod trigger;
-mod variants;
 pub(crate) mod write;
 
 #[doc(hidden)]
 pub use action::{Fault, ResolvedFault};
-pub use compat::{Action, FaultPlan, Happening, Injection, Times, Trigger, fault_text};
 pub(crate) use declaration::Injected;
 #[doc(hidden)]
 pub use declaration::{Circumstances, Draw, Drawn, FIRST};

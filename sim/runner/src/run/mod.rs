@@ -22,7 +22,6 @@ mod budget;
 mod calm;
 mod checks;
 mod cold;
-mod compat;
 mod components;
 mod credentials;
 mod detail;
@@ -85,10 +84,6 @@ pub use self::activity::{Feature, Overlaps};
 pub use self::addresses::{CLONE, SWAP};
 use self::agreement::Agreement;
 use self::backups::Restored;
-pub use self::compat::{
-    Seen, Seen as Observations, engine_options, fault_schedule, run, run_in_detail, run_recording, run_unjudged,
-    run_watched,
-};
 use self::detail::Reports;
 pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
 #[doc(hidden)]
@@ -107,6 +102,7 @@ use crate::check::Phase;
 use crate::check::convergence::KeyAtRest;
 use crate::check::ledger::Versions;
 use crate::check::linearizable::{Swap, with_what_swaps_saw};
+use crate::check::lost_writes::FinalValues;
 use crate::check::removals::Rewrites;
 use crate::check::soundness::NodeAtRest;
 use crate::history::{ErrorCodes, History};
@@ -144,6 +140,23 @@ pub struct Run {
     pub trace_tail: Vec<String>,
     /// CPU time of the run and its checks. Not deterministic.
     pub cpu_micros: u64,
+}
+
+/// A run's observations, for callers that apply their own checks.
+#[derive(Debug, Clone)]
+pub struct Observations {
+    /// What the clients saw.
+    pub history: History,
+    /// The cart contents that each cart update read.
+    pub rewrites: Rewrites,
+    /// The final value of each key that could be read.
+    pub final_values: FinalValues,
+    /// When the final reads were done.
+    pub settled_micros: u64,
+    /// Convergence failures and remaining node errors; empty if the cluster is healthy.
+    pub unsettled: Vec<String>,
+    /// The hash of everything that happened.
+    pub trace: TraceHash,
 }
 
 /// An injected fault and its hit count.
@@ -298,6 +311,11 @@ impl Scenario {
     /// The fault schedule of its run with `seed`.
     pub fn fault_schedule(&self, seed: u64) -> Vec<Occurrence> {
         self.schedule(&simulator_rng(seed).fork(FAULTS))
+    }
+
+    /// A node's engine options in runs of this scenario, for models that predict its behaviour.
+    pub fn engine_options(&self, node: NodeId) -> engine::Options {
+        setup::config(self, node).engine_options()
     }
 }
 

@@ -1,8 +1,5 @@
 //! What happens beside the workload: tombstone GC, cold keyspaces, data models, components and the operator.
-//!
-//! The types are serializable because `compat` carries them in a released plan.
-
-use serde::{Deserialize, Serialize};
+//! Each has its own key in a scenario file.
 
 use super::plan::{ClusterPlan, Durability};
 
@@ -13,7 +10,7 @@ pub(crate) const SHORT_GC_GRACE_MICROS: u64 = 4_000_000;
 pub const GC_GRACE_MICROS: u64 = 3_600_000_000;
 
 /// A keyspace whose shapes and requests are drawn from the seed, and whose replies are compared with a reference model.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[doc(hidden)]
 pub enum DataModel {
     Keys,
@@ -43,7 +40,7 @@ impl DataModel {
 }
 
 /// A part of the node that is also tested alone, beside the cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[doc(hidden)]
 pub enum Component {
     Engine,
@@ -60,14 +57,14 @@ impl Component {
 }
 
 /// A keyspace in addition to the workload's, in which each key is written once.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[doc(hidden)]
 pub struct ColdKeyspace {
     pub kind: KeyspaceKind,
     pub replication: u16,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[doc(hidden)]
 pub enum KeyspaceKind {
     Lww,
@@ -93,7 +90,7 @@ impl KeyspaceKind {
 }
 
 /// What an operator does while the workload runs.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[doc(hidden)]
 pub struct OperatorPlan {
     /// Whether the cluster is backed up every few seconds, and restored at the end.
@@ -103,28 +100,20 @@ pub struct OperatorPlan {
     /// Whether `accept-loss` is run when a rebuild asks for it.
     pub accepts_loss: bool,
     /// Whether nodes probe their disks, and reopen their data after a disk failure.
-    #[serde(default)]
     pub reopens: bool,
     /// Whether a snapshot of a running node is started at another address.
-    #[serde(default)]
     pub clone: bool,
     /// Whether two nodes are restarted at each other's addresses.
-    #[serde(default)]
     pub swaps_addresses: bool,
     /// Whether nodes enforce access control, while a principal's grants and tokens keep changing.
-    #[serde(default)]
     pub access: bool,
     /// Whether disasters follow the workload, each with mistakes and then the runbooks.
-    #[serde(default)]
     pub disasters: bool,
     /// Whether it leaves out the moves, replacements and restarts that come with buggify, and the wait for a migration to finish.
-    #[serde(default)]
     pub skips_chores: bool,
     /// Whether the workload's keyspace has a change feed.
-    #[serde(default)]
     pub feed: bool,
     /// When one more node joins, and gets its share of the partitions.
-    #[serde(default)]
     pub joins_micros: Option<u64>,
 }
 

@@ -207,7 +207,6 @@ mod tests {
             );
             let scenario = Scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"));
             assert!(scenario.expect.contains(&Check::Bound(*metric, is)) && scenario.is_valid(), "{key}");
-            assert_eq!(Scenario::from(&scenario.to_plan()), scenario);
         }
     }
 }

@@ -3,13 +3,12 @@
 //! ```text
 //!   YAML text ──yaml──▶ raw::Scenario ──validate──▶ Scenario ──schedule, seed──▶ [Occurrence]
 //!             syntax, shape,          units, names,     │       times and `any` resolved
-//!             unknown keys            contradictions    ├──write──▶ YAML that loads back to it
-//!                                                       ╰──compat─▶ the released Plan, and the functions that take one
+//!             unknown keys            contradictions    ╰──write──▶ YAML that loads back to it
 //! ```
 //!
-//! [`parse`] does all validation. It reports every error at once, each with file, line, field and a suggested fix (`errors`).
+//! [`Scenario::parse`] does all validation. It reports every error at once, each with file, line, field and a suggested fix (`errors`).
 //!
-//! The header of `raw` lists the keys and their defaults, `scenarios/FAULTS.md` lists the faults, and the fields of [`Plan`] explain their
+//! The header of `raw` lists the keys and their defaults, `scenarios/FAULTS.md` lists the faults, and the fields of [`Scenario`] explain their
 //! meaning. A fault still active when the workload ends is healed then, regardless of its `for`.
 //!
 //! This module runs nothing; the test harness executes the plan and its schedule.
@@ -18,7 +17,6 @@ mod background;
 mod budget;
 mod checks;
 mod comparison;
-mod compat;
 mod library;
 mod parts;
 mod plan;
@@ -44,10 +42,6 @@ pub(crate) use budget::{damage, note};
 #[doc(hidden)]
 pub use checks::{Check, Metric};
 pub use comparison::{Comparison, Operator, Selection, Unit};
-pub use compat::{
-    Expectation, Plan, ScheduledFault, Target, WorkloadPlan, find, is_valid, load, parse, possible_faults, schedule,
-    with_operations, write,
-};
 pub use library::{LibraryEntry, library, library_at_hand};
 #[doc(hidden)]
 pub use parts::{Part, Parts};
@@ -65,13 +59,9 @@ pub use workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, Read
 pub use workload::{WorkloadKind, WorkloadSettings};
 
 pub use crate::fault::{
-    Action, Again, Damage, Event, FaultPlan, Happening, Injection, MessageVerdict, MetadataFault, NodeChoice, Power,
-    Recrash, Times, Trigger, Turn, Victim, Victims, WayVerdict, after_crash, fault_text,
+    Again, Condition, Cue, Damage, Event, Fault, FaultEntry, MessageVerdict, MetadataFault, NodeChoice, Power, Recrash,
+    ResolvedFault, Start, Turn, Victim, Victims, WayVerdict, after_crash,
 };
-#[doc(hidden)]
-pub use crate::fault::{Condition, Cue, Start};
-#[doc(hidden)]
-pub use crate::fault::{Fault, FaultEntry, ResolvedFault};
 pub use crate::yaml::{
     Contradiction, FieldPath, Flaw, Latency, Member, TIME_MICROS_MAX, TimeRange, WHOLE_PPM, share_text,
     time_signed_text, time_text,

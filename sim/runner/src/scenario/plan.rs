@@ -19,7 +19,12 @@ use crate::fault::FaultEntry;
 use crate::history::OperationKind;
 use crate::yaml::{Latency, Member};
 
-/// A whole scenario. It may gain fields; the released type is `Plan`.
+/// Whether a scenario with this name counts as generated unless it says otherwise.
+pub(super) fn has_generated_name(name: &str) -> bool {
+    name.starts_with("generated from seed ")
+}
+
+/// A whole scenario.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[doc(hidden)]
 pub struct Scenario {

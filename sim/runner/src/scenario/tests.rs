@@ -26,7 +26,7 @@ pub(super) fn entries() -> Vec<LibraryEntry> {
 
 /// The errors for a scenario text, without the file name.
 fn complaints(text: &str) -> Vec<String> {
-    match parse("x.yaml", text) {
+    match Scenario::parse("x.yaml", text) {
         Ok(_) => Vec::new(),
         Err(ScenarioError::Refused(problems)) => {
             problems.to_string().lines().map(|line| line.trim_start_matches("x.yaml:").to_string()).collect()
@@ -116,17 +116,17 @@ at_least: { read: 10, write: 20, delete: 0, torn_tails: 3, interrupted_recoverie
 
 #[test]
 fn the_example_of_the_manual_becomes_the_plan_it_says() {
-    let plan = parse("x.yaml", MANUAL).expect("right");
+    let plan = Scenario::parse("x.yaml", MANUAL).expect("right");
     assert_eq!((plan.seed, plan.cluster.node_count, plan.cluster.replication), (7, 5, 3));
     assert_eq!(plan.network.latency, Latency { median_micros: 1_000, p99_micros: 10_000 });
     assert_eq!((plan.network.loss_ppm, plan.workload.operations_per_second), (1_000, 200));
     assert_eq!(plan.workload.distribution, KeyDistribution::Zipf { exponent_thousandths: 990 });
     assert_eq!(plan.workload.consistency, PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum });
-    assert_eq!(plan.faults[0].times, Times::At { micros: 5_000_000 });
+    assert_eq!(plan.faults[0].times, Start::At { micros: 5_000_000 });
     assert_eq!(plan.faults[0].lasts, Some(TimeRange::fixed(10_000_000)));
     let down = TimeRange { least_micros: 1_000_000, most_micros: 3_000_000 };
     let victims = Victims::One(NodeChoice::Any);
-    assert_eq!(plan.faults[1].action, Action::Crash { victims, power: Power::Lost, down, again: None });
+    assert_eq!(plan.faults[1].action, Fault::Crash { victims, power: Power::Lost, down, again: None });
     let expect: Vec<String> = plan.expect.iter().map(ToString::to_string).collect();
     let demanded =
         ["lost_writes: 0", "stale_reads: 0", "linearizable: true", "converged: true", "availability: >= 60%"];
@@ -138,7 +138,7 @@ fn the_example_of_the_manual_becomes_the_plan_it_says() {
 
 #[test]
 fn every_key_of_the_format_is_understood() {
-    let plan = parse("x.yaml", EVERYTHING).unwrap_or_else(|error| panic!("{error}"));
+    let plan = Scenario::parse("x.yaml", EVERYTHING).unwrap_or_else(|error| panic!("{error}"));
     assert_eq!(plan.cluster.durability, Durability::Interval { micros: 10_000 });
     assert_eq!(plan.network.links[0].from, [Member::Node(NodeId(1)), Member::Client(0)]);
     assert_eq!(plan.disk.survival, Survival::Nothing);
@@ -147,7 +147,7 @@ fn every_key_of_the_format_is_understood() {
     assert_eq!((plan.workload.read_by, plan.workload.read_all_one_in), (ReadBy::Scan, 4));
     assert!(!plan.workload.compressible);
     assert_eq!(plan.faults.len(), 9);
-    assert_eq!(plan.faults[8].action, Action::ClockStep { node: NodeChoice::Named(NodeId(2)), by_micros: -300_000 });
+    assert_eq!(plan.faults[8].action, Fault::ClockStep { node: NodeChoice::Named(NodeId(2)), by_micros: -300_000 });
     assert_eq!(plan.expect[6].to_string(), "availability of reads through n1 during 6s..14s: <= 0%");
     assert_eq!(plan.expect[8].to_string(), "latency p99 of reads through n1 or n2 during 0s..20s: <= 30ms");
     assert_eq!(plan.expect[9].to_string(), "writes_held_back: <= 1%");
@@ -163,7 +163,7 @@ fn operations_that_are_listed_are_the_workload() {
     let lines = "workload:\n  clients: 2\n  keys: { count: 3 }\n  operations:\n    - { at: 5ms, client: c1, kind: write, key: k2, \
                  bytes: 40, through: n3 }\n    - { at: 5ms, client: c0, kind: write, key: k0 }\n    - { at: 9s, client: c0, kind: \
                  read, key: k2 }\n";
-    let plan = parse("x.yaml", &with(lines)).unwrap_or_else(|error| panic!("{error}"));
+    let plan = Scenario::parse("x.yaml", &with(lines)).unwrap_or_else(|error| panic!("{error}"));
     let operation = |at_micros, client, kind, key, value_bytes, through| ListedOperation {
         at_micros,
         client,
@@ -215,13 +215,13 @@ fn a_list_of_operations_that_cannot_be_sent_is_refused() {
 
 #[test]
 fn omitted_keys_have_safe_defaults() {
-    let plan = parse("x.yaml", &with("")).expect("right");
+    let plan = Scenario::parse("x.yaml", &with("")).expect("right");
     assert_eq!((plan.seed, plan.cluster.node_count, plan.cluster.replication), (1, 3, 3));
     assert_eq!(plan.cluster.durability, Durability::Always);
     assert_eq!(plan.workload.consistency.read, Level::Quorum);
     assert_eq!(plan.at_least, PerKind { read: 100, write: 100, delete: 0 });
     assert!(plan.faults.is_empty() && plan.clocks.is_empty());
-    let plan = parse("x.yaml", &with("cluster: { nodes: 2 }")).expect("right");
+    let plan = Scenario::parse("x.yaml", &with("cluster: { nodes: 2 }")).expect("right");
     assert_eq!(plan.cluster.replication, 2);
 }
 
@@ -232,7 +232,7 @@ fn every_scenario_of_the_library_is_right_and_teaches() {
     let names: BTreeSet<&str> = entries.iter().map(|entry| entry.name.as_str()).collect();
     assert_eq!(names.len(), entries.len(), "two scenarios share a name");
     for entry in &entries {
-        let plan = load(Path::new(&entry.file)).expect("right");
+        let plan = Scenario::load(Path::new(&entry.file)).expect("right");
         assert!(plan.about.len() > 150, "the description of {} is too short", entry.file);
         assert!(entry.summary.len() < plan.about.len(), "{} is one sentence", entry.file);
     }
@@ -418,15 +418,15 @@ fn text_that_is_no_scenario_at_all_is_refused() {
     assert!(complaints("name: x\n---\nname: y\n")[0].contains("more than one document"));
     let folder = tempfile::tempdir().expect("a temporary directory");
     let path = folder.path().join("x.yaml");
-    assert_matches!(load(&path), Err(ScenarioError::Unreadable { .. }));
+    assert_matches!(Scenario::load(&path), Err(ScenarioError::Unreadable { .. }));
     std::fs::write(&path, b"n\0a\0m\0e\0").expect("written");
-    assert!(load(&path).expect_err("refused").to_string().contains("UTF-16 without a byte order mark"));
+    assert!(Scenario::load(&path).expect_err("refused").to_string().contains("UTF-16 without a byte order mark"));
 }
 
 #[test]
 fn of_very_many_flaws_some_are_shown_and_the_others_counted() {
     let lines: String = (0..200).map(|number| format!("key{number}: 1\n")).collect();
-    let Err(ScenarioError::Refused(problems)) = parse("x.yaml", &with(&lines)) else { panic!("refused") };
+    let Err(ScenarioError::Refused(problems)) = Scenario::parse("x.yaml", &with(&lines)) else { panic!("refused") };
     assert_eq!((problems.problems.len(), problems.hidden_count), (PROBLEMS_SHOWN_MAX, 200 - PROBLEMS_SHOWN_MAX));
     assert!(problems.to_string().ends_with("and 150 more"));
 }
@@ -490,10 +490,10 @@ fn no_damage_to_a_scenario_makes_the_reader_panic_and_every_complaint_has_a_plac
     let (mut right, mut wrong) = (0, 0);
     for round in 0..4_000 {
         let text = damaged(&texts[round % texts.len()], &PIECES, &mut rng);
-        match parse("x.yaml", &text) {
+        match Scenario::parse("x.yaml", &text) {
             Ok(plan) => {
                 right += 1;
-                schedule(&plan, &Rng::from_seed(round as u64));
+                plan.schedule(&Rng::from_seed(round as u64));
             }
             Err(ScenarioError::Refused(problems)) => {
                 wrong += 1;
@@ -524,7 +524,7 @@ fn no_garbage_makes_the_reader_panic() {
                 _ => text.push(char::from_u32(rng.below(0x250) as u32).unwrap_or('?')),
             }
         }
-        if let Err(error) = parse("x.yaml", &text) {
+        if let Err(error) = Scenario::parse("x.yaml", &text) {
             assert!(!error.to_string().is_empty());
         }
     }

@@ -3,7 +3,6 @@
 //! All nodes run this build. Only the version in the metadata changes, and with it the features that they use.
 
 use cluster::Feature;
-use serde::{Deserialize, Serialize};
 
 use super::background::OperatorPlan;
 
@@ -11,7 +10,7 @@ use super::background::OperatorPlan;
 pub(crate) const OLDEST_CLUSTER_VERSION: u32 = Feature::ResultCodes.since();
 
 /// The keys `cluster.version` and `cluster.upgrades`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 #[doc(hidden)]
 pub struct VersionPlan {
     /// The version at bootstrap.
@@ -21,7 +20,7 @@ pub struct VersionPlan {
 }
 
 /// An operator's request for a later cluster version.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[doc(hidden)]
 pub struct Upgrade {
     pub at_micros: u64,
@@ -67,7 +66,6 @@ mod tests {
             vec![Upgrade { at_micros: 1_000_000, to: 3 }, Upgrade { at_micros: 2_000_000, to: CLUSTER_VERSION }];
         assert_eq!(scenario.version, Some(VersionPlan { start: 2, upgrades }));
         assert_eq!(Scenario::parse("x.yaml", &scenario.to_yaml(&[])).unwrap(), scenario);
-        assert_eq!(Scenario::from(&scenario.to_plan()), scenario);
         assert_eq!(accepted("cluster: { metadata: true }").version, None);
     }
 

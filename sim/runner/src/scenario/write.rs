@@ -21,7 +21,7 @@ use cluster::world::NodeId;
 use super::background::{ColdKeyspace, OperatorPlan};
 use super::checks::Check;
 use super::comparison::{Comparison, Operator, Selection, Unit};
-use super::compat::has_generated_name;
+use super::plan::has_generated_name;
 use super::plan::{
     ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, NetworkPlan, Recoveries, Scenario, Survival,
 };
@@ -425,7 +425,7 @@ fn listed(operation: &ListedOperation) -> String {
 }
 
 /// The lines below `expect:`. Checks with the same key form one list.
-pub(super) fn check_lines(expectations: &[Check]) -> Vec<String> {
+fn check_lines(expectations: &[Check]) -> Vec<String> {
     let mut lines = Vec::new();
     let mut availability = Vec::new();
     let mut latencies = Vec::new();

@@ -17,7 +17,6 @@
 
 mod agreement;
 mod background;
-mod compat;
 mod components;
 mod corpus;
 mod expectations;
@@ -42,7 +41,6 @@ pub use features::feature_names;
 use self::size::Size;
 use crate::run::Feature;
 use crate::scenario::{Fault, FaultEntry, PerKind, Recoveries, Scenario};
-pub use compat::{draw, is_generated};
 pub use corpus::{Corpus, GROWN};
 
 /// The name of generated scenarios in results and, together with a seed, on the command line.
@@ -61,7 +59,6 @@ impl Scenario {
     pub fn generate(seed: u64) -> Self {
         let rng = Rng::from_seed(seed).fork("small");
         match Size::of(seed) {
-            _ if seed >= compat::FIRST_SEED_OF_TRANSACTIONS => compat::of_seed_range(seed),
             Size::Component(component) => complete(components::draw(seed, component, &rng)),
             Size::Small => complete(small::draw(seed, &rng)),
             Size::Medium => complete(medium::draw(seed, &rng)),

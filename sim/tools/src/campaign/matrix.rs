@@ -72,10 +72,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pairs_survive_their_encoding_and_are_counted_once_a_run() {
+    fn pairs_have_states_of_their_own_and_are_counted_once_a_run() {
         let overlaps =
             Overlaps::from([("crash", Feature::Move), ("crash", Feature::Compaction), (SWAP, Feature::Cells)]);
-        assert_eq!(super::super::compat::overlaps_in(&states(&overlaps).chain([7]).collect::<Vec<_>>()), overlaps);
+        let states: std::collections::BTreeSet<u32> = states(&overlaps).collect();
+        assert!(states.len() == overlaps.len() && states.iter().all(|state| *state >= FIRST_STATE), "{states:?}");
         let line = serde_json::to_string(&Details::of(&overlaps)).expect("serializes");
         assert!(line.contains(r#""crash":["move","compaction"]"#), "{line}");
         let matrix =

@@ -5,14 +5,13 @@
 //!   coverage   abstract states reached by a run; coverage-guided scenarios derive from runs that reached new states
 //!   matrix     which faults overlapped which features
 //!   shrink     a failing scenario ─▶ a minimal one that fails the same way ─▶ failures  failures/*.yaml
-//!   diff       where two traces diverge                                     compat    the released API, on plans
+//!   diff       where two traces diverge
 //! ```
 //!
 //! The caller supplies the function that runs a scenario, so this module can be tested without running the database. One run in twenty
 //! is executed twice and must produce the same trace, because a nondeterministic failure cannot be reproduced.
 
 mod aimed;
-mod compat;
 mod coverage;
 pub mod diff;
 mod failures;
@@ -26,7 +25,6 @@ mod tests;
 
 #[doc(hidden)]
 pub use aimed::{ProbeCounts, Searched, search_from, search_watched};
-pub use compat::{Campaign, Found, Ran, Runner, Shrinking, Source, write_failures};
 #[doc(hidden)]
 pub use failures::{Reproducer, ShrinkSettings, write_reproducers};
 pub use matrix::read_matrix;

@@ -10,7 +10,6 @@
 //! The reports crate computes the ratios, confidence intervals and charts.
 
 mod cell;
-mod compat;
 mod facts;
 mod measure;
 mod survey;
@@ -19,7 +18,6 @@ mod theory;
 #[doc(hidden)]
 pub use cell::{Case, Condition, Keys};
 pub use cell::{LEVELS, SIZES, Settings};
-pub use compat::{Cell, Fault, Surveyed, cells, facts, measure, survey, surveyed};
 #[doc(hidden)]
 pub use facts::facts_of_cases;
 pub use survey::Done;

@@ -10,7 +10,6 @@
 //! runs. Processes and directories are cleaned up however a run ends.
 
 mod clock;
-mod compat;
 mod faults;
 mod feasible;
 mod links;
@@ -26,7 +25,6 @@ use reports::RunDetail;
 use tokio::signal::unix::{SignalKind, signal};
 
 use self::clock::WorkloadClock;
-pub use self::compat::{Feasible, feasible, run};
 #[doc(hidden)]
 pub use self::feasible::RealScenario;
 use self::links::Links;

@@ -16,7 +16,6 @@
 
 mod burst;
 mod cold;
-mod compat;
 mod register;
 
 use std::path::{Path, PathBuf};
@@ -29,13 +28,29 @@ use engine::world::real::RealWorld;
 use engine::{Db, Durability, Error, Options};
 
 use self::burst::Ledger;
-pub use self::compat::{Seen, Seen as StressResults};
 
 /// Bursts per round, split between its two openings of the database.
 const BURSTS_A_ROUND: u32 = 8;
 
 /// An operation that takes longer is considered hung.
 const PATIENCE: Duration = Duration::from_secs(20);
+
+/// The statistics and result of a stress test.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct StressResults {
+    /// Rounds run, each with its own options.
+    pub rounds: u64,
+    /// Batches that were acknowledged.
+    pub writes: u64,
+    /// Gets and scans checked.
+    pub reads: u64,
+    /// Memtable flushes.
+    pub flushes: u64,
+    /// Compactions.
+    pub compactions: u64,
+    /// The first violation, with its round number and options.
+    pub violation: Option<String>,
+}
 
 /// Parameters of a stress test.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Every fault in file syntax: parsing, display and rejection of invalid values.
 
 use super::*;
-use crate::world::{DiskFault, FileKind, FileOperation, Hit, MessageKind};
+use crate::world::{DiskFault, FileKind, FileOperation, Hit, MessageClass, MessageKind};
 
 pub(super) const EVERY_FAULT: &str = r#"
 name: every fault
@@ -47,8 +47,8 @@ faults:
 expect: { linearizable: true }
 "#;
 
-fn every_fault() -> Plan {
-    parse("x.yaml", EVERY_FAULT).unwrap_or_else(|error| panic!("{error}"))
+fn every_fault() -> Scenario {
+    Scenario::parse("x.yaml", EVERY_FAULT).unwrap_or_else(|error| panic!("{error}"))
 }
 
 #[test]
@@ -57,26 +57,26 @@ fn every_fault_is_understood() {
     assert_eq!(plan.faults.len(), 35);
     let n1 = NodeChoice::Named(NodeId(1));
     let sync =
-        Action::Disk { node: n1, fault: DiskFault::SyncError, file: Some(FileKind::Wal), hit: Hit::Nth { number: 3 } };
+        Fault::Disk { node: n1, fault: DiskFault::SyncError, file: Some(FileKind::Wal), hit: Hit::Nth { number: 3 } };
     assert_eq!(plan.faults[0].action, sync);
-    let lie = Action::Disk { node: n1, fault: DiskFault::LyingSyncDir, file: None, hit: Hit::All };
+    let lie = Fault::Disk { node: n1, fault: DiskFault::LyingSyncDir, file: None, hit: Hit::All };
     assert_eq!(plan.faults[6].action, lie);
-    let Action::Messages { verdict, message, from, to, hit } = &plan.faults[15].action else { panic!("messages") };
-    assert_eq!((*verdict, *message), (MessageVerdict::Drop, Some(MessageKind::WriteBack)));
+    let Fault::Messages { verdict, message, from, to, hit } = &plan.faults[15].action else { panic!("messages") };
+    assert_eq!((*verdict, *message), (MessageVerdict::Drop, Some(MessageClass::Kind(MessageKind::WriteBack))));
     assert_eq!((from.as_slice(), to.as_slice()), (&[Member::Node(NodeId(1))][..], &[][..]));
     assert_eq!(*hit, Hit::First { count: 1 });
-    let Times::When(trigger) = plan.faults[32].times else { panic!("a trigger") };
+    let Start::When(trigger) = plan.faults[32].times else { panic!("a trigger") };
     let (node, operation, file) = (Some(NodeId(2)), FileOperation::Sync, Some(FileKind::Wal));
-    assert_eq!(trigger.what, Happening::Operation { node, operation, file });
+    assert_eq!(trigger.what, Cue::Operation { node, operation, file });
     assert_eq!((trigger.count, trigger.after, trigger.from_micros), (3, None, 5_000_000));
     assert_eq!(trigger.to_string(), "number 3 of sync of a wal on n2 from 5s on");
-    let Times::When(trigger) = plan.faults[33].times else { panic!("a trigger") };
+    let Start::When(trigger) = plan.faults[33].times else { panic!("a trigger") };
     assert_eq!(trigger.to_string(), "number 1 of write_back from n1 after heal");
 }
 
 #[test]
 fn every_fault_is_scheduled_and_described() {
-    let scheduled = schedule(&every_fault(), &Rng::from_seed(1));
+    let scheduled = every_fault().schedule(&Rng::from_seed(1));
     assert_eq!(scheduled.len(), 35);
     let names: Vec<&str> = scheduled.iter().map(|fault| fault.name.as_str()).collect();
     for name in [
@@ -89,7 +89,7 @@ fn every_fault_is_scheduled_and_described() {
         assert!(names.contains(&name), "{name:?} is not in {names:#?}");
     }
     let ring = scheduled.iter().find(|fault| fault.fault == 24).expect("scheduled");
-    let Injection::MajoritiesRing { ways } = &ring.injection else { panic!("{ring:?}") };
+    let ResolvedFault::MajoritiesRing { ways } = &ring.injection else { panic!("{ring:?}") };
     let node = |number| Member::Node(NodeId(number));
     assert_eq!(ways[0], (vec![node(1)], vec![node(3), node(4)]), "each of five reaches its two neighbours");
     let waits: Vec<usize> = scheduled.iter().filter(|fault| fault.when.is_some()).map(|fault| fault.fault).collect();
@@ -161,10 +161,10 @@ fn faults_that_make_no_sense_are_refused() {
 #[test]
 fn every_fault_is_written_as_it_is_read() {
     let plan = every_fault();
-    let lines: Vec<String> = plan.faults.iter().map(|fault| format!("  - {}\n", fault_text(fault))).collect();
+    let lines: Vec<String> = plan.faults.iter().map(|fault| format!("  - {}\n", fault.to_yaml())).collect();
     let before = EVERY_FAULT.split_once("faults:\n").expect("there").0;
     let text = format!("{before}faults:\n{}expect: {{ linearizable: true }}\n", lines.concat());
-    let again = parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let again = Scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     assert_eq!(again.faults, plan.faults);
 }
 
@@ -172,21 +172,21 @@ fn every_fault_is_written_as_it_is_read() {
 fn possible_faults_are_those_that_leave_a_valid_scenario_one_after_the_other() {
     let every = every_fault();
     // Each fault twice: some conflict over an exclusive setting, some crash a node that is already down.
-    let twice = Plan { faults: [every.faults.clone(), every.faults.clone()].concat(), ..every.clone() };
+    let twice = Scenario { faults: [every.faults.clone(), every.faults.clone()].concat(), ..every.clone() };
     // With fewer nodes, some faults have no target.
     let mut few = twice.clone();
     (few.cluster.node_count, few.cluster.replication) = (3, 3);
     for plan in [&every, &twice, &few] {
-        let mut one_by_one = Plan { faults: Vec::new(), ..plan.clone() };
+        let mut one_by_one = Scenario { faults: Vec::new(), ..plan.clone() };
         for fault in &plan.faults {
             one_by_one.faults.push(fault.clone());
-            if !is_valid(&one_by_one) {
+            if !one_by_one.is_valid() {
                 one_by_one.faults.pop();
             }
         }
-        assert_eq!(possible_faults(plan), one_by_one.faults);
+        assert_eq!(plan.possible_faults(), one_by_one.faults);
     }
-    assert_eq!(possible_faults(&every), every.faults);
-    let left = |plan| possible_faults(plan).len();
+    assert_eq!(every.possible_faults(), every.faults);
+    let left = |plan: &Scenario| plan.possible_faults().len();
     assert!(every.faults.len() < left(&twice) && left(&twice) < twice.faults.len() && left(&few) < left(&twice));
 }

@@ -10,24 +10,24 @@ use engine::world::Rng;
 
 use crate::scenario::*;
 
-fn scheduled(faults: &str, seed: u64) -> Vec<ScheduledFault> {
+fn scheduled(faults: &str, seed: u64) -> Vec<Occurrence> {
     let lines = format!("cluster: {{ nodes: 5 }}\nworkload: {{ duration: 30s }}\nfaults:\n{faults}");
-    schedule(&super::accepted(&lines).to_plan(), &Rng::from_seed(seed))
+    super::accepted(&lines).schedule(&Rng::from_seed(seed))
 }
 
 /// The start and end of every outage of every node.
-fn outages(scheduled: &[ScheduledFault]) -> Vec<(NodeId, u64, u64)> {
+fn outages(scheduled: &[Occurrence]) -> Vec<(NodeId, u64, u64)> {
     let mut outages = Vec::new();
     for fault in scheduled {
         match &fault.injection {
-            Injection::Crash { victims, .. } => {
+            ResolvedFault::Crash { victims, .. } => {
                 outages.extend(
                     victims
                         .iter()
                         .map(|victim| (victim.node, fault.at_micros, fault.at_micros + victim.outage_micros())),
                 );
             }
-            Injection::Pause { node } => {
+            ResolvedFault::Pause { node } => {
                 outages.push((*node, fault.at_micros, fault.until_micros.unwrap_or(30_000_000)));
             }
             _ => {}
@@ -49,7 +49,7 @@ fn one_fault_less_leaves_the_times_of_those_before_it_as_they_were() {
     let first = "  - { every: 1s..2s, for: 500ms, isolate: { node: any } }\n";
     let second = "  - { every: 1s..3s, for: 100ms..900ms, slow_disk: { node: any, by: 5 } }\n";
     let both = scheduled(&format!("{first}{second}"), 3);
-    let firsts: Vec<ScheduledFault> = both.into_iter().filter(|fault| fault.fault == 0).collect();
+    let firsts: Vec<Occurrence> = both.into_iter().filter(|fault| fault.fault == 0).collect();
     assert_eq!(firsts, scheduled(first, 3));
 }
 
@@ -75,7 +75,7 @@ fn any_reaches_every_node() {
     let mut seen = BTreeSet::new();
     for seed in 0..50 {
         for fault in scheduled("  - { at: 1s, isolate: { node: any } }\n", seed) {
-            let Injection::Isolate { node } = fault.injection else { panic!("{fault:?}") };
+            let ResolvedFault::Isolate { node } = fault.injection else { panic!("{fault:?}") };
             seen.insert(node.0);
         }
     }
@@ -91,7 +91,7 @@ fn no_node_goes_while_it_is_gone_and_a_fault_with_a_time_of_its_own_is_never_lef
     for seed in 0..200 {
         let scheduled = scheduled(faults, seed);
         let everyone = scheduled.iter().find(|fault| fault.fault == 2).expect("never left out");
-        let Injection::Crash { victims, .. } = &everyone.injection else { panic!("{everyone:?}") };
+        let ResolvedFault::Crash { victims, .. } = &everyone.injection else { panic!("{everyone:?}") };
         assert_eq!(victims.len(), 5);
         let outages = outages(&scheduled);
         for (position, (node, from, until)) in outages.iter().enumerate() {

@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use super::super::checks::{Check, Metric};
 use super::super::comparison::{Comparison, Selection, Unit};
 use super::super::raw;
-use super::super::workload::{PerKind, WorkloadSettings};
+use super::super::workload::PerKind;
 use super::Validator;
 use super::truth;
 use crate::history::OperationKind;
@@ -18,13 +18,6 @@ const IS_PURPOSE: &str = "the required bound, e.g. \">= 60%\" or \"<= 30ms\" (in
 
 /// The entries under `expect`.
 type Entries<'e> = [&'e (String, Node)];
-
-/// The checks in some lines below `expect`, whether or not they suit the workload.
-pub(in super::super) fn checks_of(lines: &str, workload: &WorkloadSettings) -> Vec<Check> {
-    let mut validator = Validator::default();
-    validator.0.node_count = u16::MAX;
-    yaml::load::tree(lines).map_or_else(|_| Vec::new(), |tree| validator.expect(&tree, workload.mix))
-}
 
 impl Validator {
     pub(super) fn expect(&mut self, node: &Node, mix: PerKind<u32>) -> Vec<Check> {

@@ -15,14 +15,13 @@ use std::ops::{Deref, DerefMut};
 
 use ::cluster::metadata::WriteOrder;
 
-use super::compat::{has_generated_name, is_reserved_text};
 use super::plan::Scenario;
+use super::plan::has_generated_name;
 use super::version::required_features;
 use super::workload::Window;
 use super::{Check, KeyspaceKind, WorkloadKind, raw};
 use crate::history::OperationKind;
 use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Note, Text, units, word};
-pub(super) use expect::checks_of;
 
 const NAME_PURPOSE: &str = "the property or bug that the scenario demonstrates, as a sentence";
 const ABOUT_PURPOSE: &str = "a description of the scenario, in a few sentences";
@@ -34,10 +33,6 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     let root = FieldPath::root();
     let name = checker.required(&raw.name, &root, "name", NAME_PURPOSE);
     let about = checker.required(&raw.about, &root, "about", ABOUT_PURPOSE);
-    if is_reserved_text(&about) {
-        let text = about.escape_debug().to_string();
-        checker.refuse(root.key("about"), Flaw::NotUnderstood { text, expected: "text without control characters" });
-    }
     let is_generated = checker.value(&raw.generated, has_generated_name(&name), truth);
     let seed = checker.value(&raw.seed, 1, |text| units::whole_number(text, 0, u64::MAX));
 

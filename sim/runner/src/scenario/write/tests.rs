@@ -43,48 +43,48 @@ fn weather() -> impl Strategy<Value = (Option<Latency>, Option<u32>, Option<u32>
     })
 }
 
-fn action() -> impl Strategy<Value = Action> {
+fn action() -> impl Strategy<Value = Fault> {
     let node = || prop_oneof![Just(NodeChoice::Any), nodes(3).prop_map(NodeChoice::Named)];
     let victims = prop_oneof![node().prop_map(Victims::One), Just(Victims::All)];
     let power = prop_oneof![Just(Power::Lost), Just(Power::Kept)];
     let again = prop::option::of((range(9_000_000), 1..100_u32).prop_map(|(after, times)| Again { after, times }));
     let signed = prop_oneof![-10_000_000_000..-1_i64, 1..10_000_000_000_i64];
     prop_oneof![
-        groups().prop_map(|groups| Action::Partition { groups }),
-        groups().prop_map(|groups| Action::PartitionOneWay { from: groups[0].clone(), to: groups[1].clone() }),
-        node().prop_map(|node| Action::Isolate { node }),
-        (victims, power, range(9_000_000), again).prop_map(|(victims, power, down, again)| Action::Crash {
+        groups().prop_map(|groups| Fault::Partition { groups }),
+        groups().prop_map(|groups| Fault::PartitionOneWay { from: groups[0].clone(), to: groups[1].clone() }),
+        node().prop_map(|node| Fault::Isolate { node }),
+        (victims, power, range(9_000_000), again).prop_map(|(victims, power, down, again)| Fault::Crash {
             victims,
             power,
             down,
             again
         }),
-        node().prop_map(|node| Action::Pause { node }),
-        node().prop_map(|node| Action::Unmount { node }),
-        (node(), 2..1_000_000_u32).prop_map(|(node, factor)| Action::SlowDisk { node, factor }),
-        (groups(), latency()).prop_map(|(groups, latency)| Action::SlowLink {
+        node().prop_map(|node| Fault::Pause { node }),
+        node().prop_map(|node| Fault::Unmount { node }),
+        (node(), 2..1_000_000_u32).prop_map(|(node, factor)| Fault::SlowDisk { node, factor }),
+        (groups(), latency()).prop_map(|(groups, latency)| Fault::SlowLink {
             from: groups[0].clone(),
             to: groups[1].clone(),
             latency
         }),
-        weather().prop_map(|(latency, loss_ppm, duplicate_ppm)| Action::Network { latency, loss_ppm, duplicate_ppm }),
-        (node(), signed).prop_map(|(node, by_micros)| Action::ClockStep { node, by_micros }),
+        weather().prop_map(|(latency, loss_ppm, duplicate_ppm)| Fault::Network { latency, loss_ppm, duplicate_ppm }),
+        (node(), signed).prop_map(|(node, by_micros)| Fault::ClockStep { node, by_micros }),
     ]
 }
 
 /// A fault within an hour.
-fn fault() -> impl Strategy<Value = FaultPlan> {
-    let at = (0..3_000_000_000_u64).prop_map(|micros| Times::At { micros });
+fn fault() -> impl Strategy<Value = FaultEntry> {
+    let at = (0..3_000_000_000_u64).prop_map(|micros| Start::At { micros });
     let every =
         (1_000_000..2_000_000_u64, 0..1_000_000_u64, 0..1_000_000_u64).prop_map(|(least, more, from_micros)| {
             let every = TimeRange { least_micros: least, most_micros: least + more };
-            Times::Every { every, from_micros, until_micros: 3_000_000_000 }
+            Start::Every { every, from_micros, until_micros: 3_000_000_000 }
         });
     (prop_oneof![at, every], prop::option::of(range(1_000_000)), action()).prop_map(|(times, lasts, action)| {
-        let has_length = !matches!(action, Action::Crash { .. } | Action::ClockStep { .. });
-        let needs_length = matches!(times, Times::Every { .. });
+        let has_length = !matches!(action, Fault::Crash { .. } | Fault::ClockStep { .. });
+        let needs_length = matches!(times, Start::Every { .. });
         let lasts = lasts.or(needs_length.then_some(TimeRange::fixed(7))).filter(|_| has_length);
-        FaultPlan { times, lasts, action }
+        FaultEntry { times, lasts, action, is_on_leader: false }
     })
 }
 
@@ -110,34 +110,34 @@ fn selection() -> impl Strategy<Value = Selection> {
 }
 
 /// Expectations, in the order in which the parser reads them.
-fn expect() -> impl Strategy<Value = Vec<Expectation>> {
-    let bound = |unit, expectation: fn(Comparison) -> Expectation| repeated(comparison(unit).prop_map(expectation), 1);
-    let availability = (selection(), comparison(Unit::Share)).prop_map(|(of, is)| Expectation::Availability { of, is });
+fn expect() -> impl Strategy<Value = Vec<Check>> {
+    let bound = |unit, metric| repeated(comparison(unit).prop_map(move |is| Check::Bound(metric, is)), 1);
+    let availability = (selection(), comparison(Unit::Share)).prop_map(|(of, is)| Check::Availability { of, is });
     let latency = (selection(), 1..=WHOLE_PPM, comparison(Unit::Time)).prop_map(|(of, percentile_ppm, is)| {
         let kind = of.kind.or(Some(OperationKind::Read));
-        Expectation::Latency { of: Selection { kind, ..of }, percentile_ppm, is }
+        Check::Latency { of: Selection { kind, ..of }, percentile_ppm, includes_failed: true, is }
     });
     let by_key = vec![
-        bound(Unit::Count, Expectation::LostWrites),
-        bound(Unit::Count, Expectation::StaleReads),
-        bound(Unit::Count, Expectation::Resurrections),
-        bound(Unit::Count, Expectation::MonotonicReads),
-        bound(Unit::Count, Expectation::ReadYourWrites),
-        bound(Unit::Count, Expectation::MonotonicWrites),
-        bound(Unit::Count, Expectation::WritesFollowReads),
-        repeated(Just(Expectation::Linearizable(false)), 1),
-        repeated(Just(Expectation::Converged), 1),
+        bound(Unit::Count, Metric::LostWrites),
+        bound(Unit::Count, Metric::StaleReads),
+        bound(Unit::Count, Metric::Resurrections),
+        bound(Unit::Count, Metric::MonotonicReads),
+        bound(Unit::Count, Metric::ReadYourWrites),
+        bound(Unit::Count, Metric::MonotonicWrites),
+        bound(Unit::Count, Metric::WritesFollowReads),
+        repeated(Just(Check::Linearizable(false)), 1),
+        repeated(Just(Check::Converged), 1),
         repeated(availability, 2),
         repeated(latency, 2),
-        bound(Unit::Share, Expectation::WritesHeldBack),
-        bound(Unit::Size, Expectation::Memory),
-        bound(Unit::Count, Expectation::Unhealed),
-        bound(Unit::Count, Expectation::MissingRows),
+        bound(Unit::Share, Metric::WritesHeldBack),
+        bound(Unit::Size, Metric::Memory),
+        bound(Unit::Count, Metric::Unhealed),
+        bound(Unit::Count, Metric::MissingRows),
     ];
     by_key.prop_map(|lists| lists.concat()).prop_filter("a plan expects something", |all| !all.is_empty())
 }
 
-fn repeated(one: impl Strategy<Value = Expectation> + 'static, most: usize) -> BoxedStrategy<Vec<Expectation>> {
+fn repeated(one: impl Strategy<Value = Check> + 'static, most: usize) -> BoxedStrategy<Vec<Check>> {
     prop::collection::vec(one, 0..=most).boxed()
 }
 
@@ -232,8 +232,8 @@ prop_compose! {
         read_by in select(vec![ReadBy::Get, ReadBy::Scan]),
         read_all_one_in in 0..10_u32,
         remembers in any::<bool>(),
-    ) -> WorkloadPlan {
-        WorkloadPlan {
+    ) -> WorkloadSettings {
+        WorkloadSettings {
             client_count,
             duration_micros: 3_600_000_000,
             operations_per_second,
@@ -246,11 +246,12 @@ prop_compose! {
             value_bytes_most: value_bytes_least + more_bytes,
             compressible,
             coordinators,
-            target: Target::Rows,
+            target: WorkloadKind::Rows,
             read_by,
             read_all_one_in,
             remembers,
-            zones: BTreeMap::new(),
+            burst: 1,
+            races: false,
             operations: Vec::new(),
         }
     }
@@ -275,20 +276,21 @@ fn listed() -> impl Strategy<Value = Vec<ListedOperation>> {
     prop_oneof![Just(Vec::new()).boxed(), operations.boxed()]
 }
 
-fn plan() -> impl Strategy<Value = Plan> {
+fn plan() -> impl Strategy<Value = Scenario> {
     let words = (text(), text(), any::<u64>());
     let demands = (expect(), 0..5_u64, 0..1_000_u64, 0..1_000_u64);
     let workload = (workload_plan(), zones());
     (words, cluster_plan(), ground(), workload, listed(), prop::collection::vec(fault(), 0..6), demands).prop_map(
         |((name, about, seed), cluster, (network, disk, clocks), (workload, zones), listed, faults, demands)| {
-            let workload = WorkloadPlan { zones: if cluster.metadata { zones } else { BTreeMap::new() }, ..workload };
+            let zones = if cluster.metadata { zones } else { BTreeMap::new() };
             let (expect, few, torn_tails, interrupted) = demands;
-            let plan = Plan {
+            let plan = Scenario {
                 name,
                 about,
                 file: "drawn.yaml".to_string(),
                 seed,
                 cluster,
+                zones,
                 network,
                 disk,
                 clocks,
@@ -297,24 +299,25 @@ fn plan() -> impl Strategy<Value = Plan> {
                 expect,
                 at_least: PerKind { read: few, write: few, delete: few },
                 at_least_recoveries: Recoveries { torn_tails, interrupted },
+                ..crate::scenario::tests::accepted("")
             };
             if listed.is_empty() {
                 return plan;
             }
             // The listed operations may lack a kind, and then no expectation may refer to it.
-            let plan = with_operations(&plan, listed);
-            Plan { expect: vec![Expectation::Converged], at_least: PerKind::default(), ..plan }
+            let plan = plan.with_operations(listed);
+            Scenario { expect: vec![Check::Converged], at_least: PerKind::default(), ..plan }
         },
     )
 }
 
 #[track_caller]
-fn loads_equal(plan: &Plan, comments: &[String]) {
-    let text = write(plan, comments);
+fn loads_equal(plan: &Scenario, comments: &[String]) {
+    let text = plan.to_yaml(comments);
     let tree = crate::yaml::load::tree(&text).unwrap_or_else(|flaw| panic!("{flaw:?}\n{text}"));
     let loaded = Scenario::from_tree(&plan.file, &tree).unwrap_or_else(|notes| panic!("{notes:?}\n{text}"));
-    assert_eq!(loaded.to_plan(), *plan, "{text}");
-    assert!(is_valid(plan));
+    assert_eq!(loaded, *plan, "{text}");
+    assert!(plan.is_valid());
 }
 
 proptest! {
@@ -331,7 +334,7 @@ fn every_scenario_of_the_library_loads_to_an_equal_plan_when_it_is_written() {
     let entries = crate::scenario::tests::entries();
     assert!(entries.len() > 20);
     for entry in entries {
-        loads_equal(&load(Path::new(&entry.file)).expect("right"), &[]);
+        loads_equal(&Scenario::load(Path::new(&entry.file)).expect("right"), &[]);
     }
 }
 
@@ -339,8 +342,8 @@ fn every_scenario_of_the_library_loads_to_an_equal_plan_when_it_is_written() {
 fn what_is_written_reads_like_a_scenario_and_has_its_comments_on_top() {
     let text = "name: a\nabout: b c\nworkload: { duration: 1s }\nat_least: { read: 0, write: 0 }\n\
                 faults: [{ at: 1ms, crash: { node: n1, down: 5ms } }]\nexpect: { stale_reads: '>= 1' }\n";
-    let plan = parse("x.yaml", text).expect("right");
-    let written = write(&plan, &["seed 7\nreplay".to_string()]);
+    let plan = Scenario::parse("x.yaml", text).expect("right");
+    let written = plan.to_yaml(&["seed 7\nreplay".to_string()]);
     let lines: Vec<&str> = written.lines().collect();
     assert_eq!(&lines[..5], ["# seed 7", "# replay", "name: \"a\"", "about: >-", "  b c"]);
     assert!(lines.contains(&"  - { at: 1ms, crash: { node: n1, power: lost, down: 5ms } }"), "{written}");
@@ -349,13 +352,13 @@ fn what_is_written_reads_like_a_scenario_and_has_its_comments_on_top() {
 
 #[test]
 fn a_plan_that_contradicts_itself_is_not_valid() {
-    let plan = parse("x.yaml", "name: a\nabout: b\nexpect: { converged: true }\n").expect("right");
-    assert!(is_valid(&plan));
+    let plan = Scenario::parse("x.yaml", "name: a\nabout: b\nexpect: { converged: true }\n").expect("right");
+    assert!(plan.is_valid());
     for wrong in [
-        Plan { expect: Vec::new(), ..plan.clone() },
-        Plan { cluster: ClusterPlan { replication: 4, ..plan.cluster.clone() }, ..plan.clone() },
-        Plan { name: " a".to_string(), ..plan.clone() },
+        Scenario { expect: Vec::new(), ..plan.clone() },
+        Scenario { cluster: ClusterPlan { replication: 4, ..plan.cluster.clone() }, ..plan.clone() },
+        Scenario { name: " a".to_string(), ..plan.clone() },
     ] {
-        assert!(!is_valid(&wrong), "{}", write(&wrong, &[]));
+        assert!(!wrong.is_valid(), "{}", wrong.to_yaml(&[]));
     }
 }

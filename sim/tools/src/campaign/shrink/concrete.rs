@@ -14,7 +14,7 @@ use crate::scenario::{
 };
 
 /// Returns `plan` with its faults replaced by the occurrences that its seed schedules.
-pub(crate) fn concrete(plan: &Scenario) -> Scenario {
+pub fn concrete(plan: &Scenario) -> Scenario {
     let end = plan.workload.duration_micros;
     let mut faults: Vec<FaultEntry> =
         plan.fault_schedule(plan.seed).iter().flat_map(|fault| occurrence(plan, fault)).collect();

@@ -13,7 +13,9 @@
 
 use std::collections::BTreeSet;
 
-use super::compat::{first_violation, keys_in, unmet_notes};
+use reports::RunFacts;
+use reports::facts::{AnomalyFact, Held};
+
 use super::listed::operations_of;
 use crate::history::History;
 use crate::run::Run;
@@ -35,7 +37,7 @@ pub struct Evidence {
 
 impl Evidence {
     /// The evidence from the first violation of an unmet expectation.
-    pub(super) fn of_run(plan: &Scenario, run: &Run) -> Self {
+    pub fn of_run(plan: &Scenario, run: &Run) -> Self {
         let Some(anomaly) = first_violation(&run.facts) else {
             return Self { keys: unmet_notes(&run.facts).flat_map(keys_in).take(1).collect(), ..Self::default() };
         };
@@ -67,6 +69,22 @@ impl Evidence {
         slices.dedup_by_key(|slice| slice.len());
         slices
     }
+}
+
+/// The notes of the verdict lines that failed.
+fn unmet_notes(facts: &RunFacts) -> impl Iterator<Item = &str> {
+    facts.expectations.iter().filter(|line| line.held == Held::No).map(|line| line.note.as_str())
+}
+
+/// The first anomaly that a failed verdict line quotes.
+fn first_violation(facts: &RunFacts) -> Option<&AnomalyFact> {
+    facts.anomalies.iter().find(|anomaly| unmet_notes(facts).any(|note| note == anomaly.sentence))
+}
+
+/// The numbers of the keys that a sentence names, in its order.
+pub(crate) fn keys_in(sentence: &str) -> impl Iterator<Item = u32> {
+    let words = sentence.split(|letter: char| !letter.is_ascii_alphanumeric());
+    words.filter_map(|word| word.strip_prefix('k')?.parse().ok())
 }
 
 #[cfg(test)]

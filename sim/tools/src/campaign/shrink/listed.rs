@@ -12,7 +12,7 @@ use crate::history::{History, OperationKind};
 use crate::scenario::{ListedOperation, Scenario, near_node};
 
 /// The operations in `history`, in order. Omits those sent after the workload ended and those that a plan cannot express.
-pub(super) fn operations_of(plan: &Scenario, history: &History) -> Vec<ListedOperation> {
+pub fn operations_of(plan: &Scenario, history: &History) -> Vec<ListedOperation> {
     let workload = &plan.workload;
     let value_bytes = (workload.value_bytes_least + workload.value_bytes_most) / 2;
     // Listed operations have explicit sizes: value `v<n>` comes from the nth listed operation.

@@ -13,7 +13,6 @@
 //!
 //! Within its limits, the shrinker finds a local minimum, which may not be the smallest failing plan.
 
-mod compat;
 pub(crate) mod concrete;
 mod ddmin;
 mod edit;
@@ -33,9 +32,10 @@ use stormglass_harness::campaign::CaseResult;
 use super::{Judgement, Signature, catch_harness_panic};
 use crate::run::Run;
 use crate::scenario::{Check, ListedOperation, Metric, PerKind, Recoveries, Scenario};
-pub(crate) use compat::keys_in;
-pub use compat::{Shrunk, Tried, concrete, operations_of, shrink};
+pub use concrete::concrete;
 pub use evidence::Evidence;
+pub(crate) use evidence::keys_in;
+pub use listed::operations_of;
 use search::{Candidates, Search};
 
 /// The result of one run.

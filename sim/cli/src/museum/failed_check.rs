@@ -1,5 +1,5 @@
-//! Reads the released JSON of campaigns.
-//! It names the check that failed only in the text of `why`.
+//! Finds the check that a campaign has failed.
+//! The JSON of a campaign names it only in the text of `why`.
 
 /// The check that a campaign's failure reason refers to.
 pub(super) fn check_of_campaign(why: &str) -> String {
