@@ -3,17 +3,14 @@
 //!
 //! ```text
 //!   hints-full-disk.yaml   the scenario `hints-full-disk`, whose first word is its topic
-//!   aliases.txt            former names, which still work
 //! ```
 //!
-//! The modules `aliases` and `topics` resolve former names and topics. Parsing is done by `stormglass_runner::scenario`.
+//! Of the modules, there is only `topics`, which describes the topics. Parsing is done by `stormglass_runner::scenario`.
 
 #![warn(missing_docs, unreachable_pub)]
 
-mod aliases;
 mod topics;
 
-pub use aliases::renamed;
 pub use topics::{TOPICS, Topic, topic};
 
 /// One file of the library.
@@ -28,8 +25,20 @@ pub struct Scenario {
 /// All scenarios, sorted by name.
 pub static LIBRARY: &[Scenario] = include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
-/// Looks up a scenario by its current name or a former one.
+/// Looks up a scenario by its name.
 pub fn named(name: &str) -> Option<&'static Scenario> {
-    let name = renamed(name).unwrap_or(name);
     LIBRARY.binary_search_by_key(&name, |scenario| scenario.name).ok().map(|place| &LIBRARY[place])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_name_resolves_to_its_scenario() {
+        for scenario in LIBRARY {
+            assert_eq!(named(scenario.name), Some(scenario));
+        }
+        assert_eq!(named("no-such-scenario"), None);
+    }
 }

@@ -48,10 +48,7 @@ pub(super) fn search(
 
 /// The library scenarios that a text names, with or without their folder and extension.
 fn named_in(text: &str, library: &[String]) -> Vec<String> {
-    let stem = |word: &str| {
-        let name = word.rsplit('/').next().unwrap_or(word).trim_end_matches(".yaml");
-        scenarios::renamed(name).unwrap_or(name).to_string()
-    };
+    let stem = |word: &str| word.rsplit('/').next().unwrap_or(word).trim_end_matches(".yaml").to_string();
     let words: Vec<String> = text.split([' ', ',', ';', '`']).map(stem).collect();
     library.iter().filter(|scenario| words.contains(&stem(scenario))).cloned().collect()
 }

@@ -59,24 +59,16 @@ pub fn library_at_hand() -> Result<Vec<Result<LibraryEntry, ScenarioError>>, Sce
 }
 
 /// Loads a scenario by path or by library name. For a library name, the directory and extension are optional.
-/// A former name stands for the current one, also in a path, unless a file has that name.
 pub(super) fn find(named: &Path) -> Result<Scenario, ScenarioError> {
     let name = name_in_library(named);
-    let given = [Some(named.to_path_buf()), name.map(file_in_library)].into_iter().flatten();
-    let renamed = given.clone().filter_map(|file| with_current_name(&file));
-    if let Some(file) = given.chain(renamed).find(|file| file.exists()) {
+    let mut given = [Some(named.to_path_buf()), name.map(file_in_library)].into_iter().flatten();
+    if let Some(file) = given.find(|file| file.exists()) {
         return Scenario::load(&file);
     }
     match name.and_then(scenarios::named) {
         Some(scenario) => built_in(scenario),
         None => Err(ScenarioError::Unreadable { file: named.display().to_string(), source: unknown(name) }),
     }
-}
-
-/// The path of a renamed scenario in the same directory; `None` unless `file` is `FORMER-NAME.yaml`.
-fn with_current_name(file: &Path) -> Option<PathBuf> {
-    let former = file.file_name()?.to_str()?.strip_suffix(".yaml")?;
-    Some(file.with_file_name(format!("{}.yaml", scenarios::renamed(former)?)))
 }
 
 /// Maps `standard`, `standard.yaml` and `[./]scenarios/standard.yaml` to one name; `None` for a path in any other directory.
@@ -161,31 +153,6 @@ mod tests {
         let file = folder.path().join("standard");
         fs::write(&file, "name: mine\nabout: One thing.\nexpect: { linearizable: true }\n").expect("written");
         assert_eq!(find(&file).map(|plan| plan.name).ok().as_deref(), Some("mine"));
-    }
-
-    #[test]
-    fn a_former_name_works_as_a_name_and_in_a_path() {
-        let former = "a-cut-off-minority-refuses";
-        let file_of = |named: &str| find(Path::new(named)).unwrap_or_else(|error| panic!("{error}")).file;
-        for named in ["NAME", "NAME.yaml", "scenarios/NAME.yaml", "./scenarios/NAME.yaml"] {
-            assert_eq!(file_of(&named.replace("NAME", former)), "scenarios/network-minority-partition.yaml");
-        }
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios");
-        assert_eq!(file_of(&format!("{folder}/{former}.yaml")), format!("{folder}/network-minority-partition.yaml"));
-        let real = format!("{folder}/real/threads-change-what-readers-see-at-the-same-moment.yaml");
-        assert_eq!(file_of(&real), format!("{folder}/real/concurrent-flushes.yaml"));
-        assert!(find(Path::new(&format!("elsewhere/{former}.yaml"))).is_err());
-    }
-
-    #[test]
-    fn a_file_with_a_former_name_wins_over_the_renamed_one() {
-        let folder = tempfile::tempdir().expect("a temporary directory");
-        let former = folder.path().join("a-cut-off-minority-refuses.yaml");
-        let text = |name: &str| format!("name: {name}\nabout: One thing.\nexpect: {{ linearizable: true }}\n");
-        fs::write(folder.path().join("network-minority-partition.yaml"), text("current")).expect("written");
-        assert_eq!(find(&former).map(|plan| plan.name).ok().as_deref(), Some("current"));
-        fs::write(&former, text("former")).expect("written");
-        assert_eq!(find(&former).map(|plan| plan.name).ok().as_deref(), Some("former"));
     }
 
     #[test]
