@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::cells::{Address, Rows, Selection};
-use cluster::client::{BatchPut, Client};
+use cluster::client::requester::Requester;
+use cluster::client::{BatchPut, Row, Search};
 use cluster::limits::{MAX_BATCH_ITEMS, MAX_VALUE_BYTES};
-use cluster::outcome::{ErrorCode, Failure, Level};
+use cluster::outcome::{Error, ErrorCode, Level};
 use cluster::wire::{self, Body, ClientReply, Version};
 use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, Network, NodeId};
@@ -30,12 +31,12 @@ const KINDS: [(&str, &str); 5] = [
     ("wide", "--kind wide --family f"),
 ];
 
-async fn connect(address: &str, keyspace: &str) -> Client<RealClusterWorld> {
+async fn connect(address: &str, keyspace: &str) -> Requester {
     let world = RealWorld::new();
     let (identity, settings) = (ClientId(world.rng("client").next_u64()), TcpSettings::new(0, world.rng("reconnect")));
     let network = TcpNetwork::client(identity, BTreeMap::new(), settings);
     let node = network.dial(address).await.unwrap();
-    Client::new(RealClusterWorld::new(world, network), node).in_keyspace(keyspace)
+    Requester::new(RealClusterWorld::new(world, network), node).in_keyspace(keyspace)
 }
 
 struct Cluster(ClusterFiles);
@@ -68,7 +69,7 @@ impl Cluster {
         fs::read(self.0.folder.join(name)).unwrap_or_default()
     }
 
-    async fn client(&self, keyspace: &str) -> Client<RealClusterWorld> {
+    async fn client(&self, keyspace: &str) -> Requester {
         connect(&self.0.address(1), keyspace).await
     }
 
@@ -80,8 +81,14 @@ impl Cluster {
             let cells = client.cells(&all, None, TIMEOUT).await.result.unwrap().cells;
             return cells.into_iter().map(|cell| (cell.address.key(), vec![cell.value])).collect();
         }
-        for (key, _) in client.scan(Bytes::new(), Bytes::new(), 1_000, None, TIMEOUT).await.result.unwrap().rows {
-            content.push((key.clone(), client.get_all(key, None, TIMEOUT).await.result.unwrap().values));
+        for Row { key, .. } in client
+            .search_unversioned(&Search::keys(Bytes::new(), Bytes::new()), Bytes::new(), 1_000, None, TIMEOUT)
+            .await
+            .result
+            .unwrap()
+            .rows
+        {
+            content.push((key.clone(), client.read(key, None, TIMEOUT).await.result.unwrap().values));
         }
         content
     }
@@ -142,7 +149,7 @@ async fn export_then_import_is_the_identity(cluster: &Cluster) {
         }
         // Equal siblings, with another between them.
         items.extend([items[0].clone(), BatchPut::new(items[0].key.clone(), "-1"), items[0].clone()]);
-        let written = cluster.client(name).await.put_batch(&items, Level::All, TIMEOUT).await.unwrap();
+        let written = cluster.client(name).await.put_batch(&items, Some(Level::All), TIMEOUT).await.unwrap();
         assert!(written.iter().all(Result::is_ok), "{written:?}");
         let original = cluster.content(name).await;
         assert!(original.len() > 15);
@@ -177,10 +184,10 @@ async fn each_item_of_a_batch_has_its_own_outcome(cluster: &Cluster) {
 
     let (mut client, cart) = (cluster.client("siblings").await, [Bytes::from("cart")]);
     client.put_batch(&[BatchPut::new("cart", "tea"), BatchPut::new("cart", "rum")], None, TIMEOUT).await.unwrap();
-    let read = client.get_batch(&cart, None, TIMEOUT).await.unwrap().remove(0).unwrap();
+    let read = client.read_batch(&cart, None, TIMEOUT).await.unwrap().remove(0).unwrap();
     assert_eq!(read.values, ["rum", "tea"]);
     client.put_batch(&[BatchPut::new("cart", "both").with_context(read.context)], None, TIMEOUT).await.unwrap();
-    assert_eq!(client.get_batch(&cart, None, TIMEOUT).await.unwrap().remove(0).unwrap().values, ["both"]);
+    assert_eq!(client.read_batch(&cart, None, TIMEOUT).await.unwrap().remove(0).unwrap().values, ["both"]);
 }
 
 async fn a_batch_keeps_the_order_of_a_key_and_its_limits(cluster: &Cluster) {
@@ -189,17 +196,17 @@ async fn a_batch_keeps_the_order_of_a_key_and_its_limits(cluster: &Cluster) {
         let items: Vec<_> = (0..40).map(|n| BatchPut::new(format!("k{}", n % 2), n.to_string())).collect();
         let written = client.put_batch(&items, None, TIMEOUT).await.unwrap();
         assert!(written.into_iter().step_by(2).map(|written| written.unwrap().version).is_sorted());
-        let read = client.get_batch(&["k0".into(), "k1".into()], None, TIMEOUT).await.unwrap();
+        let read = client.read_batch(&["k0".into(), "k1".into()], None, TIMEOUT).await.unwrap();
         assert_eq!(read.into_iter().flat_map(|read| read.unwrap().values).collect::<Vec<_>>(), ["38", "39"]);
     }
     let (mut client, large) = (cluster.client("lww").await, BatchPut::new("large", vec![7; MAX_VALUE_BYTES]));
     let too_many = vec![BatchPut::new("a", "1"); MAX_BATCH_ITEMS + 1];
-    assert_eq!(client.put_batch(&too_many, None, TIMEOUT).await.unwrap_err().code(), ErrorCode::InvalidRequest);
+    assert_eq!(client.put_batch(&too_many, None, TIMEOUT).await.unwrap_err().code, ErrorCode::InvalidRequest);
     let too_large = [large.clone(), large.clone()];
-    assert_eq!(client.put_batch(&too_large, None, TIMEOUT).await.unwrap_err().code(), ErrorCode::ValueTooLarge);
+    assert_eq!(client.put_batch(&too_large, None, TIMEOUT).await.unwrap_err().code, ErrorCode::ValueTooLarge);
     client.put_batch(&too_large[..1], None, TIMEOUT).await.unwrap();
     // More than fits in one reply.
-    let read = client.get_batch(&vec![large.key; 3], None, TIMEOUT).await.unwrap();
+    let read = client.read_batch(&vec![large.key; 3], None, TIMEOUT).await.unwrap();
     assert!(read.len() == 3 && read.into_iter().all(|read| read.unwrap().values == [large.value.clone()]));
 }
 
@@ -268,7 +275,7 @@ async fn a_node_that_predates_batches_gets_single_requests() {
                 Body::ClientPut(_) => ClientReply { version: Some(Version { time: 7, node: 1 }), ..Default::default() },
                 Body::ClientGet(get) => ClientReply { value: Some(get.key), ..Default::default() },
                 _ => ClientReply {
-                    failure: Some(Failure::bad_request("unknown variant").to_wire()),
+                    failure: Some(Error::invalid_request("unknown variant").to_wire()),
                     ..Default::default()
                 },
             };
@@ -278,6 +285,6 @@ async fn a_node_that_predates_batches_gets_single_requests() {
     let mut client = connect(&address, "").await;
     let written = client.put_batch(&[BatchPut::new("", "1"), BatchPut::new("a", "1")], None, TIMEOUT).await.unwrap();
     assert!(written[0].is_err() && written[1].as_ref().unwrap().version.time == 7);
-    let read = client.get_batch(&["a".into(), "b".into()], None, TIMEOUT).await.unwrap();
+    let read = client.read_batch(&["a".into(), "b".into()], None, TIMEOUT).await.unwrap();
     assert_eq!(read.into_iter().flat_map(|read| read.unwrap().values).collect::<Vec<_>>(), ["a", "b"]);
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use cluster::client::{Client, Patched, Pool};
+use cluster::client::requester::{Patched, Pool, Requester, Routing};
 use cluster::world::real::RealClusterWorld;
 use serde_json::Value;
 
@@ -26,10 +26,10 @@ fn create_counters(cluster: &ClusterFiles) {
 }
 
 /// Increments every counter once in each round. No outcome may be unknown.
-async fn count(mut client: Client<RealClusterWorld>, done: Arc<AtomicU64>) {
+async fn count(mut client: Requester, done: Arc<AtomicU64>) {
     for number in 0..ROUNDS * COUNTERS {
         let key = format!("k{}", number % COUNTERS);
-        let result = client.increment(key.into(), ("n", 1), None, None, TIMEOUT).await.result;
+        let result = client.add(key.into(), ("n", 1.into()), None, None, TIMEOUT).await.result;
         assert_matches!(result, Ok(Patched::Made { .. }));
         done.fetch_add(1, Ordering::Relaxed);
     }
@@ -43,15 +43,15 @@ fn increments_through_the_survivors_sum_exactly_and_a_pool_reads_them_without_it
     create_counters(&cluster);
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         let (world, seed) = RealClusterWorld::connect(&cluster.address(1)).await.unwrap();
-        let mut reader = Pool::new(world, seed, &[]).client().in_keyspace("counters");
+        let mut reader = Pool::new(world, seed, &[], Routing::ByKey).requester().in_keyspace("counters");
         let (done, mut tasks) = (Arc::new(AtomicU64::new(0)), Vec::new());
         for node in [2, 3, 2, 3] {
             let (world, node) = RealClusterWorld::connect(&cluster.address(node)).await.unwrap();
-            tasks.push(tokio::spawn(count(Client::new(world, node).in_keyspace("counters"), done.clone())));
+            tasks.push(tokio::spawn(count(Requester::new(world, node).in_keyspace("counters"), done.clone())));
         }
         // The pool has found the other nodes once one of them coordinates a read.
         for number in 0.. {
-            let report = reader.get(format!("k{number}").into(), None, TIMEOUT).await.report;
+            let report = reader.read(format!("k{number}").into(), None, TIMEOUT).await.report;
             if done.load(Ordering::Relaxed) >= 4 * COUNTERS && report.is_some_and(|report| report.coordinator != seed) {
                 break;
             }
@@ -61,7 +61,7 @@ fn increments_through_the_survivors_sum_exactly_and_a_pool_reads_them_without_it
             task.await.unwrap();
         }
         for number in 0..COUNTERS {
-            let value = reader.get(format!("k{number}").into(), None, TIMEOUT).await.result.unwrap().value.unwrap();
+            let value = reader.read(format!("k{number}").into(), None, TIMEOUT).await.result.unwrap().values.remove(0);
             assert_eq!(serde_json::from_slice::<Value>(&value).unwrap()["n"], 4 * ROUNDS, "k{number}");
         }
     });
@@ -90,11 +90,11 @@ fn a_pool_of_one_node_waits_out_its_pause() {
     let server = cluster.serve(1);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let (world, seed) = runtime.block_on(RealClusterWorld::connect(&cluster.address(1))).unwrap();
-    let mut client = runtime.block_on(async { Pool::new(world, seed, &[]).client() });
+    let mut client = runtime.block_on(async { Pool::new(world, seed, &[], Routing::ByKey).requester() });
     runtime.block_on(client.put("storm".into(), "glass".into(), None, TIMEOUT)).result.unwrap();
     server.signal("STOP");
-    let reading = runtime.spawn(async move { client.get("storm".into(), None, TIMEOUT).await.result });
+    let reading = runtime.spawn(async move { client.read("storm".into(), None, TIMEOUT).await.result });
     std::thread::sleep(Duration::from_secs(1));
     server.signal("CONT");
-    assert_eq!(runtime.block_on(reading).unwrap().unwrap().value.unwrap(), "glass");
+    assert_eq!(runtime.block_on(reading).unwrap().unwrap().values.remove(0), "glass");
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::{FailureKind, Level};
 use cluster::wire::{self, Body, Version};
 use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
@@ -65,8 +65,8 @@ async fn messages_with_odd_fields_are_refused_for_certain_and_the_node_goes_on_s
     }
 
     // None of this has moved the node's clock or taken its slots.
-    let mut client = Client::new(world, node);
-    let refused = client.get(Bytes::from_static(b"k"), Level::Number(9), TIMEOUT).await.result.unwrap_err();
+    let mut client = Requester::new(world, node);
+    let refused = client.read(Bytes::from_static(b"k"), Some(Level::Number(9)), TIMEOUT).await.result.unwrap_err();
     assert_eq!(refused.kind, FailureKind::BadRequest);
     let written = stormglass(&["put", "k", "v", "--node", &cluster.address(1)]);
     assert_eq!(written.code, 0, "{written:?}");
@@ -81,9 +81,9 @@ async fn a_backup_never_replaces_an_existing_one() {
     let cluster = ClusterFiles::new(folder.path(), 1, "");
     let _server = cluster.serve(1);
     let (world, node) = dial(&cluster.address(1)).await;
-    let mut client = Client::new(world, node);
+    let mut client = Requester::new(world, node);
     // This waits for the first placement, which would otherwise invalidate the backup.
-    client.get("key".into(), None, TIMEOUT).await.result.unwrap();
+    client.read("key".into(), None, TIMEOUT).await.result.unwrap();
     let begun = client.backup(3, TIMEOUT).await.unwrap();
     assert_eq!((begun.last, begun.making), (0, 3), "{begun:?}");
     // The first backup creates the folder; concurrent status requests are still answered.

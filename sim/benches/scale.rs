@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::config::NodeConfig;
 use cluster::coordinator::Level;
 use cluster::metadata::{Balance, Command, Request};
@@ -18,7 +18,7 @@ use cluster::node::Node;
 use cluster::ring::Placement;
 use cluster::world::{ClientId, NodeId};
 use engine::world::TaskHandle;
-use sim::world::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode, Simulator, run_sealed, thread_cpu_micros};
+use sim::world::{NodeSettings, NodeWorld, SimulatedNode, Simulator, run_sealed, thread_cpu_micros};
 
 const PARTITIONS: u32 = 1_024;
 const KEYS_PER_NODE: u64 = 1_000;
@@ -71,13 +71,13 @@ impl Cluster {
         self.machines.insert(node, machine);
     }
 
-    fn client(&mut self, node: NodeId) -> Client<ClientWorld> {
+    fn client(&mut self, node: NodeId) -> Requester {
         self.clients += 1;
-        Client::new(self.simulator.client(ClientId(self.clients), Some(node)), node).without_session()
+        Requester::new(self.simulator.client(ClientId(self.clients), Some(node)), node).without_session()
     }
 
     async fn command(&mut self, command: Command) {
-        self.client(NodeId(1)).metadata(&Request::Change(command), TIMEOUT).await.unwrap();
+        self.client(NodeId(1)).administer(Request::Change(command).into(), TIMEOUT).await.unwrap();
     }
 
     /// Waits until every running node has a placement that is at rest and satisfies `holds`.
@@ -101,9 +101,9 @@ impl Cluster {
             clients.push(self.simulator.spawn(async move {
                 for key in (0..KEYS_PER_NODE).map(|number| Bytes::from(format!("{node}/{number}"))) {
                     if is_write {
-                        client.put(key, Bytes::from(vec![7; 100]), Level::Quorum, TIMEOUT).await.result.unwrap();
+                        client.put(key, Bytes::from(vec![7; 100]), Some(Level::Quorum), TIMEOUT).await.result.unwrap();
                     } else {
-                        assert!(client.get(key, Level::Quorum, TIMEOUT).await.result.unwrap().value.is_some());
+                        assert!(client.read(key, Some(Level::Quorum), TIMEOUT).await.result.unwrap().value().is_some());
                     }
                 }
             }));

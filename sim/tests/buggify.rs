@@ -57,7 +57,8 @@ fn every_site_fires_in_some_run_and_every_run_holds() {
             text +=
                 &format!("buggify_sites: {:?}\n", Vec::from_iter(&silent | &SITES_ON_THE_WAY.map(String::from).into()));
         }
-        let run = scenario::Scenario::parse("everything.yaml", &text).unwrap_or_else(|error| panic!("{error}")).run(seed);
+        let run =
+            scenario::Scenario::parse("everything.yaml", &text).unwrap_or_else(|error| panic!("{error}")).run(seed);
         assert_eq!(run.facts.verdict, Verdict::Holds, "seed {seed}: {:#?}", run.facts.expectations);
         for counter in run.facts.counters.iter().filter(|counter| counter.value > 0) {
             counter.name.strip_prefix("buggify: ").map(|site| silent.remove(site));

@@ -10,10 +10,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
-use stormglass_node::client::{Client, back_up_cluster};
+use stormglass_node::backup::back_up_cluster;
+use stormglass_node::client::requester::Requester;
 use stormglass_node::metadata::{Answer, Request};
 use stormglass_node::node::Node;
-use stormglass_node::outcome::Failure;
+use stormglass_node::outcome;
 use stormglass_world::any::{AnyClusterWorld, BoxFuture};
 use stormglass_world::{Clock, NodeId, World};
 
@@ -39,8 +40,8 @@ pub(crate) async fn back_up_if_due(
     if !is_due(newest, node.world().clock().wall().micros, interval) {
         return Ok(());
     }
-    let not_started = |failure: Failure| Error::Cluster(format!("backup not started: {}", failure.message()));
-    let metadata = Client::within(node).topology(TIMEOUT, true).await.map_err(not_started)?;
+    let not_started = |failure: outcome::Error| Error::Cluster(format!("backup not started: {}", failure.message));
+    let metadata = node.requester().topology(TIMEOUT, true).await.map_err(not_started)?;
     let mut clients = BTreeMap::new();
     let mut without = Vec::new();
     for (name, member) in metadata.members() {
@@ -94,14 +95,9 @@ async fn give_way(node: &Node<AnyClusterWorld>, is_copying: &AtomicBool) -> Resu
     std::future::pending().await
 }
 
-async fn reach(
-    connect: &Connect,
-    cluster: u64,
-    node: NodeId,
-    address: String,
-) -> Result<Client<AnyClusterWorld>, String> {
-    let mut client = Client::new(connect(node, address).await?, node);
-    match client.metadata(&Request::Status, TIMEOUT).await.map_err(|failure| failure.message().to_string())? {
+async fn reach(connect: &Connect, cluster: u64, node: NodeId, address: String) -> Result<Requester, String> {
+    let mut client = Requester::new(connect(node, address).await?, node);
+    match client.administer(Request::Status.into(), TIMEOUT).await.map_err(|failure| failure.message)? {
         Answer::Status(status) if (status.cluster, status.node) == (cluster, node) => Ok(client),
         _ => Err("the node at its address is not that member".to_string()),
     }

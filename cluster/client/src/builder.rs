@@ -7,13 +7,11 @@ use std::time::Duration;
 use stormglass_network::Guard;
 use stormglass_protocol::outcome::Error;
 use stormglass_world::any::BoxFuture;
-use stormglass_world::{AnyClusterWorld, ClusterWorld, NodeId};
+use stormglass_world::{ClusterWorld, NodeId};
 
-use crate::client::Client;
-use crate::requester::{Pool, Requester, Routing};
+use crate::client::{Client, TIMEOUT_DEFAULT};
+use crate::requester::{Pool, Routing};
 use crate::seeds::{Addresses, Dialler};
-
-const TIMEOUT_DEFAULT: Duration = Duration::from_secs(5);
 
 /// The settings of a new [`Client`].
 #[derive(Clone)]
@@ -111,13 +109,7 @@ impl Builder {
     /// # }
     /// ```
     pub fn in_world(self, world: impl ClusterWorld, seed: NodeId, other_seeds: &[NodeId]) -> Client {
-        let pool = Pool::new(AnyClusterWorld::new(world), seed, other_seeds, self.routing);
+        let pool = Pool::new(world, seed, other_seeds, self.routing);
         Client::new(pool, self.timeout, self.has_session)
-    }
-
-    /// A client that takes over the connection of `requester`, which must not be used again.
-    #[doc(hidden)]
-    pub fn take_over(self, requester: &Requester) -> Client {
-        Client::new(Pool::take_over(requester, self.routing), self.timeout, self.has_session)
     }
 }

@@ -11,7 +11,9 @@ use stormglass_metadata::Conflict;
 use stormglass_protocol::outcome::{Error, ErrorCode, Outcome};
 use stormglass_protocol::ring::has_partitioner;
 
-use crate::requester::{Pool, Requester, Session};
+use crate::requester::{LocalNode, Pool, Requester, Session};
+
+pub(crate) const TIMEOUT_DEFAULT: Duration = Duration::from_secs(5);
 
 /// A connection to a cluster, for one of its keyspaces.
 ///
@@ -22,9 +24,15 @@ use crate::requester::{Pool, Requester, Session};
 /// when it began. That covers the last 10,000 keys of each keyspace, and no scans.
 #[derive(Clone)]
 pub struct Client {
-    shared: Arc<Shared>,
+    transport: Transport,
     keyspace: Arc<Keyspace>,
     pub(crate) timeout: Duration,
+}
+
+#[derive(Clone)]
+enum Transport {
+    Network(Arc<Shared>),
+    InProcess(Arc<dyn LocalNode>),
 }
 
 struct Shared {
@@ -57,7 +65,22 @@ impl Client {
     pub(crate) fn new(pool: Pool, timeout: Duration, has_session: bool) -> Self {
         let keyspace = Keyspace::new("", has_session);
         let keyspaces = Mutex::new(BTreeMap::from([(String::new(), keyspace.clone())]));
-        Self { shared: Arc::new(Shared { pool, keyspaces }), keyspace, timeout }
+        Self { transport: Transport::Network(Arc::new(Shared { pool, keyspaces })), keyspace, timeout }
+    }
+
+    /// A client of a node in this process, without a session. `Node::client` calls it.
+    pub fn in_process(node: Arc<dyn LocalNode>, keyspace: &str) -> Self {
+        Self {
+            transport: Transport::InProcess(node),
+            keyspace: Keyspace::new(keyspace, false),
+            timeout: TIMEOUT_DEFAULT,
+        }
+    }
+
+    /// The same client, with another timeout for the calls that set none.
+    #[must_use]
+    pub fn with_timeout(self, timeout: Duration) -> Self {
+        Self { timeout, ..self }
     }
 
     /// A clone for another keyspace. The default keyspace has the empty name.
@@ -70,16 +93,26 @@ impl Client {
     /// ```
     #[must_use]
     pub fn keyspace(&self, name: &str) -> Self {
-        let mut keyspaces = self.shared.keyspaces.lock().unwrap_or_else(PoisonError::into_inner);
-        let has_session = self.keyspace.session.is_some();
-        let keyspace = keyspaces.entry(name.to_string()).or_insert_with(|| Keyspace::new(name, has_session));
-        Self { shared: self.shared.clone(), keyspace: keyspace.clone(), timeout: self.timeout }
+        let new = || Keyspace::new(name, self.keyspace.session.is_some());
+        let keyspace = match &self.transport {
+            Transport::Network(shared) => {
+                let mut keyspaces = shared.keyspaces.lock().unwrap_or_else(PoisonError::into_inner);
+                keyspaces.entry(name.to_string()).or_insert_with(new).clone()
+            }
+            Transport::InProcess(_) => new(),
+        };
+        Self { transport: self.transport.clone(), keyspace, timeout: self.timeout }
     }
 
     /// A requester with this client's connections, keyspace and session.
     #[doc(hidden)]
     pub fn requester(&self) -> Requester {
-        self.shared.pool.requester_in(self.keyspace.session.clone()).in_keyspace(&self.keyspace.name)
+        let session = self.keyspace.session.clone();
+        let requester = match &self.transport {
+            Transport::Network(shared) => shared.pool.requester_in(session),
+            Transport::InProcess(node) => Requester::local_in(node.clone(), session),
+        };
+        requester.in_keyspace(&self.keyspace.name)
     }
 
     /// A node acknowledges a delete without a causal context although it removes no sibling.

@@ -16,7 +16,7 @@
 //!
 //! ```text
 //!   builder, seeds   settings, and connecting to addresses
-//!   calls            one type for each kind of request
+//!   calls            one type for each kind of request, and the operator's requests
 //!   client, stream   the shared handle; pages as a stream of items
 //!   requester        builds requests, routes them and reads their replies
 //! ```
@@ -31,7 +31,7 @@ mod stream;
 
 pub use bytes::Bytes;
 #[doc(inline)]
-pub use stormglass_api::{Change, Condition, Cursor, NotACursor, Requirement};
+pub use stormglass_api::{Change, Condition, Cursor, MigrationReport, NotACursor, Requirement, Returned, Unconverted};
 pub use stormglass_model::documents::{Comparison, Decimal, DocumentError, Patch};
 pub use stormglass_model::versioning::{Expiry, Stamp, TransactionId};
 pub use stormglass_model::{cells, limits};
@@ -44,8 +44,8 @@ pub use self::calls::{Detailed, Updated};
 pub use self::client::Client;
 #[doc(inline)]
 pub use self::requester::{
-    BatchPut, Cell, CellPage, Entry, Event, Item, ItemResult, Row, Rows, Start, Transacted, Transaction, Versioned,
-    Written,
+    BatchPut, BuildProgress, Cell, CellPage, Entry, Event, Events, Item, ItemResult, Row, Rows, Search, Start,
+    Transacted, Transaction, Versioned, Wanted, Watch, Written,
 };
 pub use self::seeds::Addresses;
 pub use self::stream::Stream;

@@ -9,11 +9,11 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use stormglass_client::Client;
 use stormglass_node::metadata::{Command, MigrationStep, Request};
-use stormglass_node::outcome::Failure;
+use stormglass_node::outcome::Outcome;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::{Pending, RealClusterWorld};
 use stormglass_server::admin::{Admin, Description};
-use stormglass_server::members::Dial;
+use stormglass_server::members;
 
 use crate::arguments::{Asked, Target};
 use crate::error::{Failed, query_failed};
@@ -22,20 +22,20 @@ use crate::output::print;
 /// A client's world, and the node that answers at `address`.
 #[inline(never)]
 pub fn dial(address: &str) -> Pending<'_, Result<(RealClusterWorld, NodeId), Failed>> {
-    Box::pin(async move { Ok(RealClusterWorld::dial(address).await?) })
+    Box::pin(async move { Ok(members::dial(address).await?) })
 }
 
 /// A client connected to the node at `address`.
 #[inline(never)]
-pub fn connect(address: &str) -> Pending<'_, Result<NodeClient, Failed>> {
+pub fn connect(address: &str) -> Pending<'_, Result<Client, Failed>> {
     Box::pin(async move {
         let (world, node) = dial(address).await?;
-        Ok(NodeClient::new(world, node))
+        Ok(members::pinned(world, node))
     })
 }
 
 /// Like [`connect`], for a command that is about one node. Failing over would make it act on another.
-pub(crate) async fn connect_to_one(address: &str) -> Result<NodeClient, Failed> {
+pub(crate) async fn connect_to_one(address: &str) -> Result<Client, Failed> {
     if address.contains(',') {
         return Err(Failed::usage(format!(
             "this command is about one node, and `{address}` names several; choose one with --node"
@@ -46,17 +46,12 @@ pub(crate) async fn connect_to_one(address: &str) -> Result<NodeClient, Failed> 
 
 /// A client for the target's node and keyspace, with its timeout.
 pub(crate) async fn connect_to(target: &Target) -> Result<Client, Failed> {
-    Ok(pinned(connect(&target.node).await?, &target.keyspace, target.timeout))
+    Ok(connect(&target.node).await?.keyspace(&target.keyspace).with_timeout(target.timeout))
 }
 
 /// A client for a keyspace, with the node and the timeout of the command line.
 pub(crate) async fn connect_in(keyspace: &str, asked: &Asked) -> Result<Client, Failed> {
-    Ok(pinned(connect(&asked.address).await?, keyspace, asked.timeout))
-}
-
-/// A client for rows, whose requests all have the connected node as their coordinator.
-pub(crate) fn pinned(mut node: NodeClient, keyspace: &str, timeout: Duration) -> Client {
-    Client::builder().pinned().without_session().timeout(timeout).take_over(node.requester()).keyspace(keyspace)
+    Ok(connect(&asked.address).await?.keyspace(keyspace).with_timeout(asked.timeout))
 }
 
 /// The grants of the commands that ask all nodes.
@@ -68,17 +63,17 @@ pub(crate) enum Grant {
 
 /// Like [`connect`], but fails if the caller lacks a grant. A command that asks all nodes would take their denials for an outage.
 #[inline(never)]
-pub(crate) fn connect_with(grant: Grant, asked: &Asked) -> Pending<'_, Result<NodeClient, Failed>> {
+pub(crate) fn connect_with(grant: Grant, asked: &Asked) -> Pending<'_, Result<Client, Failed>> {
     Box::pin(async move {
-        let mut client = connect(&asked.address).await?;
+        let client = connect(&asked.address).await?;
         let timeout = asked.timeout.min(Duration::from_secs(1));
         let no_principal = Request::Read { prefix: "principal//".to_string(), after: String::new(), stale: true };
         let failure = match grant {
-            Grant::Monitor => client.status(timeout).await.err(),
-            Grant::ClusterAdmin => client.metadata(&no_principal, timeout).await.err(),
+            Grant::Monitor => client.admin().timeout(timeout).status().await.err(),
+            Grant::ClusterAdmin => client.admin().timeout(timeout).metadata(no_principal).await.err(),
         };
-        match failure.filter(|failure| failure.code().is_denial()) {
-            Some(denial) => Err(Failed::new(denial.code(), denial.message())),
+        match failure.filter(|failure| failure.code.is_denial()) {
+            Some(denial) => Err(Failed::new(denial.code, denial.message)),
             None => Ok(client),
         }
     })
@@ -89,7 +84,7 @@ pub(crate) const LOOK: Duration = Duration::from_millis(20);
 
 /// The metadata of the cluster that the node belongs to.
 #[inline(never)]
-pub fn admin(asked: &Asked) -> Pending<'_, Result<Admin<RealClusterWorld>, Failed>> {
+pub fn admin(asked: &Asked) -> Pending<'_, Result<Admin, Failed>> {
     Box::pin(async move { Ok(Admin::new(connect(&asked.address).await?, asked.timeout)) })
 }
 
@@ -101,10 +96,10 @@ pub(crate) async fn connect_checked(
     let mut admin = Admin::new(connect(&target.node).await?, target.timeout);
     let keyspace = admin.checked_keyspace(&target.keyspace, check).await.map_err(|error| match error {
         // Nothing has been written yet, whatever became of the lookup.
-        stormglass_server::Error::Request(failure) => Failure { unknown: false, ..failure }.into(),
+        stormglass_server::Error::Request(failure) => failure.with_outcome(Outcome::NotApplied).into(),
         other => Failed::from(other),
     })?;
-    Ok((pinned(admin.into_client(), &target.keyspace, target.timeout), keyspace))
+    Ok((admin.into_client().keyspace(&target.keyspace), keyspace))
 }
 
 /// Reads one metadata document.
@@ -188,11 +183,8 @@ pub async fn wait_for<T>(timeout: Duration, mut look: impl AsyncFnMut() -> Optio
     }
 }
 
-/// A client of one node, for requests about that node or the metadata.
-pub(crate) type NodeClient = stormglass_node::client::Client<RealClusterWorld>;
-
 /// Clients of all reachable nodes.
-pub(crate) type Clients = BTreeMap<NodeId, NodeClient>;
+pub(crate) type Clients = BTreeMap<NodeId, Client>;
 
 /// Connects to every member. Returns the clients and the unreachable members.
 #[inline(never)]

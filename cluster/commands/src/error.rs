@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use stormglass_node::documents::DocumentError;
 use stormglass_node::limits::LimitError;
 use stormglass_node::node::StartError;
-use stormglass_node::outcome::{self, ErrorCode, Failure};
+use stormglass_node::outcome::{self, ErrorCode};
 
 use crate::output::{is_unread, print, say, write_error};
 
@@ -104,9 +104,8 @@ impl Failed {
 }
 
 /// Converts the failure of a read. The message does not say whether it was applied, because a read changes nothing.
-pub(crate) fn not_read(failure: impl Into<Failure>) -> Failed {
-    let failure: Failure = failure.into();
-    let message = format!("not read: {}", failure.message());
+pub(crate) fn not_read(failure: outcome::Error) -> Failed {
+    let message = format!("not read: {}", failure.message);
     Failed { message, ..Failed::from(failure) }
 }
 
@@ -118,27 +117,17 @@ pub(crate) fn query_failed(error: stormglass_server::Error) -> Failed {
     }
 }
 
-impl From<Failure> for Failed {
-    fn from(failure: Failure) -> Self {
-        let code = failure.code();
-        let message = failure.message();
-        match failure.unknown {
-            true => Self { exit_code: UNKNOWN, ..Self::new(code, format!("unknown whether applied: {message}")) },
-            false => Self::new(code, format!("not applied: {message}")),
-        }
-    }
-}
-
 impl From<outcome::Error> for Failed {
-    fn from(error: outcome::Error) -> Self {
-        Failure::from(error).into()
+    fn from(failure: outcome::Error) -> Self {
+        let failed = Self::new(failure.code, failure.to_string());
+        if failure.is_unknown() { Self { exit_code: UNKNOWN, ..failed } } else { failed }
     }
 }
 
 impl From<LimitError> for Failed {
     fn from(error: LimitError) -> Self {
-        let failure = Failure::from(error);
-        Self::new(failure.code(), failure.message())
+        let failure = outcome::Error::from(error);
+        Self::new(failure.code, failure.message)
     }
 }
 
@@ -232,7 +221,7 @@ pub(crate) fn conclude(code: ExitCode) -> Result<ExitCode, Failed> {
 
 #[cfg(test)]
 mod tests {
-    use stormglass_node::outcome::FailureKind;
+    use stormglass_node::outcome::Outcome;
 
     use super::*;
 
@@ -248,12 +237,12 @@ mod tests {
 
     #[test]
     fn json_has_the_code_in_its_own_field_and_an_unknown_outcome_decides_the_exit_code() {
-        let failure = Failure::not_applied(FailureKind::Refused, "why").with_code(ErrorCode::KeyspaceNotFound);
+        let failure = outcome::Error::not_applied(ErrorCode::KeyspaceNotFound, "why");
         let expected = |error: &str, exit_code: u8| json!({ "error": error, "code": "keyspace_not_found", "exit_code": exit_code });
         assert_eq!(Failed::from(failure.clone()).to_json(), expected("not applied: why", 2));
         assert_eq!(not_read(failure.clone()).to_json(), expected("not read: why", 2));
         assert_eq!(
-            Failed::from(Failure { unknown: true, ..failure }).to_json(),
+            Failed::from(failure.with_outcome(Outcome::Unknown)).to_json(),
             expected("unknown whether applied: why", 4)
         );
     }

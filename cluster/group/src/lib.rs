@@ -8,13 +8,11 @@
 //!   acknowledged  what each disk has acknowledged          listened    the addresses that this node has had
 //!   founding      the first state of a new cluster
 //!   swim          which members are down                   witness     whose disk was rolled back
-//!   transfer      what a new replica must stream
-//!   compat        the released handle                      sampling    how often a costly invariant is checked
+//!   transfer      what a new replica must stream           sampling    how often a costly invariant is checked
 //! ```
 
 mod acknowledged;
 mod comparison;
-pub mod compat;
 mod founding;
 mod group;
 mod listened;

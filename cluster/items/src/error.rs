@@ -186,9 +186,3 @@ impl From<outcome::Error> for Error {
         Self::new(kind, error.message.split("; try again").next().unwrap_or_default())
     }
 }
-
-impl From<outcome::Failure> for Error {
-    fn from(failure: outcome::Failure) -> Self {
-        outcome::Error::from(failure).into()
-    }
-}

@@ -15,11 +15,13 @@
 //!
 //! A backup of a whole cluster also has a [`Manifest`]; `client/backups.rs` drives it.
 
+mod driver;
 mod manifest;
 mod service;
 mod store;
 
 #[doc(hidden)]
+pub use self::driver::{ClusterBackup, back_up_cluster};
 pub use self::service::{Backups, usual_folder};
 use std::path::Path;
 

@@ -1,10 +1,9 @@
-//! A node of a Dynamo-style replicated cluster, in any world (the I/O abstraction). It re-exports the packages below it under their
-//! released paths.
+//! A node of a Dynamo-style replicated cluster, in any world (the I/O abstraction). It re-exports the packages below it.
 //!
 //! Modules, from the outside in. Each depends only on those in its own row or below:
 //!
 //! ```text
-//!   entry points   client (the released one), node (wiring), embedded (the engine without a cluster), restore
+//!   entry points   node (wiring), embedded (the engine without a cluster), restore
 //!   requests       service (admission, handlers, replies)
 //!   data models    kinds (documents, wide columns, tables)
 //!   background     workers (streaming, failure detection, scrubbing)
@@ -12,7 +11,7 @@
 //!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
 //!                  coordinator (quorums), replica (local rows), data_model and worker (the traits of kinds and jobs)
 //!   algorithms     flow (overload); streaming plans, SWIM and rollback detection are in `stormglass-group`
-//!   foundations    telemetry, config, documents (schemas), key_locks
+//!   foundations    telemetry, config, documents (schemas), key_locks, relay
 //! ```
 //!
 //! The path of one write: `client` → `node` (drops duplicates) → `service` admits and validates it → `coordinator` timestamps it and sends
@@ -27,7 +26,6 @@
 #![warn(missing_docs, unreachable_pub)]
 
 pub mod backup;
-pub mod client;
 pub mod config;
 mod context;
 pub mod coordinator;
@@ -45,6 +43,7 @@ pub mod key_locks;
 mod kinds;
 pub mod metadata;
 pub mod node;
+mod relay;
 mod repair;
 pub mod replica;
 mod replication;
@@ -59,6 +58,7 @@ pub mod world;
 
 use stormglass_api as api;
 pub use stormglass_api::maintenance;
+pub use stormglass_client as client;
 pub use stormglass_group::transfer;
 use stormglass_group::{swim, witness};
 pub use stormglass_model::{cells, limits, tables, versioning};

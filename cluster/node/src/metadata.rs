@@ -1,7 +1,6 @@
 //! Cluster metadata, replicated with Raft: members, partition placement by epoch, keyspaces and settings.
 //! The state machine is in [`stormglass_metadata`], and its replication in [`stormglass_group`].
 
-pub use stormglass_group::compat::Group;
 pub(crate) use stormglass_group::{Clearance, ConfiguredNodes, FOLDER, Ties, mark_restored};
-pub use stormglass_group::{OpenError, View};
+pub use stormglass_group::{Group, OpenError, View};
 pub use stormglass_metadata::*;

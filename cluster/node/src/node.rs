@@ -24,13 +24,14 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use engine::Recovery;
+use stormglass_client::Client;
 use stormglass_client::requester::Requester;
 use stormglass_group::Group;
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{AnyClusterWorld, Clock, World};
 
 use self::inbox::Inbox;
-use crate::access::Origin;
+use crate::access::{Credential, Origin};
 pub use crate::backup::usual_folder as usual_backups_folder;
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
@@ -52,7 +53,6 @@ const DRAIN_POLL: Duration = Duration::from_millis(2);
 pub struct Node<W: ClusterWorld> {
     parts: Arc<Parts>,
     world: W,
-    group: Option<crate::metadata::Group<W>>,
 }
 
 /// The node itself. It does not name the type of its world, and so is compiled once.
@@ -138,8 +138,7 @@ impl<W: ClusterWorld> Node<W> {
     }
 
     fn of(world: W, parts: Parts) -> Self {
-        let group = parts.context.group.clone().map(Into::into);
-        Self { parts: Arc::new(parts), world, group }
+        Self { parts: Arc::new(parts), world }
     }
 
     fn context(&self) -> &Arc<NodeContext> {
@@ -219,10 +218,6 @@ impl<W: ClusterWorld> Node<W> {
         admission.in_progress()
     }
 
-    pub(crate) fn id(&self) -> NodeId {
-        self.context().config.node
-    }
-
     /// Its clock, disk and network, for a front end in its process.
     pub fn world(&self) -> &W {
         &self.world
@@ -232,12 +227,17 @@ impl<W: ClusterWorld> Node<W> {
     #[doc(hidden)]
     pub fn erased(&self) -> Node<AnyClusterWorld> {
         let context = self.context();
-        Node { parts: self.parts.clone(), world: context.world.clone(), group: context.group.clone().map(Into::into) }
+        Node { parts: self.parts.clone(), world: context.world.clone() }
     }
 
-    /// A new in-process client with the permissions of `origin`.
-    pub(crate) fn requester(&self, origin: Origin) -> Requester {
-        in_process::requester(self.parts.clone(), self.id(), origin)
+    /// A client for a front end in this process, with the permissions of `origin`. It has no session.
+    pub fn client(&self, origin: Origin, keyspace: &str) -> Client {
+        Client::in_process(in_process::connect(self.parts.clone(), origin), keyspace)
+    }
+
+    /// A requester in this process, with the node's own permissions.
+    pub fn requester(&self) -> Requester {
+        Requester::local(in_process::connect(self.parts.clone(), Credential::Node.into()))
     }
 
     /// Makes all writes durable and closes the engines, so that the next start needs no recovery.

@@ -2,7 +2,7 @@
 //! HTTP converts them to problem documents, and the command line to exit codes.
 
 use stormglass_node::documents::DocumentError;
-use stormglass_node::outcome::{ErrorCode, Failure};
+use stormglass_node::outcome::{self, ErrorCode};
 
 /// A failure to reach or query a member, or an invalid document. It displays without its code.
 #[derive(Debug, thiserror::Error)]
@@ -21,8 +21,8 @@ pub enum Error {
     #[error("{0}")]
     Incomplete(String),
     /// The node reported a failure.
-    #[error("{}", .0.message())]
-    Request(#[from] Failure),
+    #[error("{}", .0.message)]
+    Request(#[from] outcome::Error),
     /// A document or a patch was rejected.
     #[error(transparent)]
     Document(#[from] DocumentError),
@@ -35,7 +35,7 @@ impl Error {
             Self::Invalid(_) => ErrorCode::InvalidRequest,
             Self::Unavailable(_) | Self::Incomplete(_) => ErrorCode::Unavailable,
             Self::Refused(code, _) => *code,
-            Self::Request(failure) => failure.code(),
+            Self::Request(failure) => failure.code,
             Self::Document(DocumentError::Malformed(_)) => ErrorCode::InvalidDocument,
             Self::Document(DocumentError::Conflict(_)) => ErrorCode::ConditionFailed,
             Self::Document(DocumentError::TooLarge(_)) => ErrorCode::ValueTooLarge,

@@ -5,25 +5,19 @@
 //!   metrics       Prometheus metrics
 //!   diagnostics   the cluster overview, and the explanation of a slow read
 //!   admin         keyspace administration shared with the command line
-//!   follow        polls a change feed, also for the command line
 //!   members       connections to the other nodes
 //!   security      a secured node's connections, tokens and audit log
 //!   tls           certificates: loading, reloading, verifying and issuing
 //!   local         the databases of the local mode: nodes without a network
 //!   parse         parameters shared with the command line
 //!   render        JSON shared with the command line
-//!   compat        released functions that nothing here uses
 //! ```
-//!
-//! Code that uses a node or a client is generic over the world, so the request path is compiled once, in the program.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "the HTTP server uses real sockets and timers")]
 
 pub mod admin;
-mod compat;
 pub mod diagnostics;
 mod error;
-pub mod follow;
 pub mod http;
 #[doc(hidden)]
 pub mod local;

@@ -9,7 +9,6 @@ use std::time::Duration;
 use serde_json::Value;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Answer, GroupStatus, Member, Request};
-use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::{Guard, RealClusterWorld};
 
@@ -17,20 +16,17 @@ use crate::Error;
 use crate::security::ClientSecurity;
 
 /// The metadata group's status, as the connected node sees it.
-pub async fn status_of<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<GroupStatus, Error> {
-    match client.metadata(&Request::Status, timeout).await? {
+pub async fn status_of(client: &Client, timeout: Duration) -> Result<GroupStatus, Error> {
+    match client.admin().timeout(timeout).metadata(Request::Status).await? {
         Answer::Status(status) => Ok(*status),
         other => Err(Error::Unavailable(format!("unexpected reply from the node: {other:?}"))),
     }
 }
 
 /// The members according to the connected node's local metadata, which may be stale.
-pub async fn members<W: ClusterWorld>(
-    client: &mut Client<W>,
-    timeout: Duration,
-) -> Result<BTreeMap<NodeId, Member>, Error> {
+pub async fn members(client: &Client, timeout: Duration) -> Result<BTreeMap<NodeId, Member>, Error> {
     let read = Request::Read { prefix: "member/".to_string(), after: String::new(), stale: true };
-    let Answer::Documents { documents, .. } = client.metadata(&read, timeout).await? else {
+    let Answer::Documents { documents, .. } = client.admin().timeout(timeout).metadata(read).await? else {
         return Ok(BTreeMap::new());
     };
     let member = |(name, member): (String, Value)| {
@@ -40,10 +36,7 @@ pub async fn members<W: ClusterWorld>(
 }
 
 /// Explains that the connected node is not the member whose metadata it has, as after a restore; `None` if it is.
-pub async fn describe_copy<W: ClusterWorld>(
-    client: &mut Client<W>,
-    timeout: Duration,
-) -> Result<Option<String>, Error> {
+pub async fn describe_copy(client: &Client, timeout: Duration) -> Result<Option<String>, Error> {
     let GroupStatus { node, disk, .. } = status_of(client, timeout).await?;
     let member = members(client, timeout).await?.remove(&node).filter(|member| ![0, disk].contains(&member.disk));
     Ok(member.map(|_| format!("this {node} was restored or replaced and has not joined a cluster yet; its member list is that of the original cluster")))
@@ -64,17 +57,17 @@ impl Roster {
     }
 
     /// Reads the roster from the node that `client` is connected to.
-    pub async fn read<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<Self, Error> {
+    pub async fn read(client: &Client, timeout: Duration) -> Result<Self, Error> {
         let addresses = members(client, timeout).await?.into_iter().map(|(node, member)| (node, member.address));
         Ok(Self { addresses: addresses.collect(), cluster: status_of(client, timeout).await?.cluster })
     }
 
     /// Connects to a member, and fails if another node answers. A member with an empty disk is not a member of a cluster yet, and is accepted.
-    pub async fn connect<W: Dial>(&self, node: NodeId, timeout: Duration) -> Result<Client<W>, Error> {
+    pub async fn connect(&self, node: NodeId, timeout: Duration) -> Result<Client, Error> {
         let address = self.addresses.get(&node).ok_or_else(|| Error::Invalid(format!("{node} is not a member")))?;
-        let (world, found) = W::dial(address).await?;
-        let mut client = Client::new(world, found);
-        let cluster = if self.cluster == 0 { 0 } else { status_of(&mut client, timeout).await?.cluster };
+        let (world, found) = dial(address).await?;
+        let client = pinned(world, found);
+        let cluster = if self.cluster == 0 { 0 } else { status_of(&client, timeout).await?.cluster };
         if ![0, self.cluster].contains(&cluster) {
             return Err(Error::Unavailable(format!("{found} of cluster {cluster:016x} answers at {address}")));
         }
@@ -88,38 +81,35 @@ impl Roster {
 /// How this process connects to nodes. A command has one credential, and so has a node.
 static SECURITY: OnceLock<Arc<dyn Guard>> = OnceLock::new();
 
-/// Makes every later [`Dial::dial`] of this process use TLS. Call it at most once.
+/// Makes every later [`dial`] of this process use TLS. Call it at most once.
 pub fn dial_securely(security: ClientSecurity) {
     assert!(SECURITY.set(Arc::new(security)).is_ok(), "a process has one credential");
 }
 
-/// A world in which a client can connect to an address.
-pub trait Dial: ClusterWorld {
-    /// A new client's world, and the node that answers at `address`.
-    fn dial(address: &str) -> impl Future<Output = Result<(Self, NodeId), Error>> + Send;
+/// A new client's world, and the node that answers at `address`. That may list several, separated by commas, which are tried in order.
+pub async fn dial(address: &str) -> Result<(RealClusterWorld, NodeId), Error> {
+    let addresses: Vec<&str> = address.split(',').map(str::trim).collect();
+    if let Some(address) = addresses.iter().find(|address| !address.contains(':') || address.contains('/')) {
+        let reason = format!("invalid node address `{address}`: expected HOST:PORT, such as 127.0.0.1:7101");
+        return Err(Error::Invalid(reason));
+    }
+    if let [only] = addresses[..] {
+        return dial_one(only).await;
+    }
+    let mut reasons = Vec::new();
+    for address in addresses {
+        match tokio::time::timeout(FAILOVER_TIMEOUT, dial_one(address)).await {
+            Ok(Err(error)) if !error.code().is_denial() => reasons.push(error.to_string()),
+            Ok(connected) => return connected,
+            Err(_) => reasons.push(format!("no node answers at {address}")),
+        }
+    }
+    Err(Error::Unavailable(reasons.join("; ")))
 }
 
-impl Dial for RealClusterWorld {
-    /// `address` may list several, separated by commas. They are tried in order.
-    async fn dial(address: &str) -> Result<(Self, NodeId), Error> {
-        let addresses = Vec::from_iter(address.split(',').map(str::trim));
-        if let Some(address) = addresses.iter().find(|address| !address.contains(':') || address.contains('/')) {
-            let reason = format!("invalid node address `{address}`: expected HOST:PORT, such as 127.0.0.1:7101");
-            return Err(Error::Invalid(reason));
-        }
-        if let [only] = addresses[..] {
-            return dial_one(only).await;
-        }
-        let mut reasons = Vec::new();
-        for address in addresses {
-            match tokio::time::timeout(FAILOVER_TIMEOUT, dial_one(address)).await {
-                Ok(Err(error)) if !error.code().is_denial() => reasons.push(error.to_string()),
-                Ok(connected) => return connected,
-                Err(_) => reasons.push(format!("no node answers at {address}")),
-            }
-        }
-        Err(Error::Unavailable(reasons.join("; ")))
-    }
+/// A client without a session, whose requests all have the dialled node as their coordinator.
+pub fn pinned(world: RealClusterWorld, node: NodeId) -> Client {
+    Client::builder().pinned().without_session().in_world(world, node, &[])
 }
 
 /// How long one of several addresses may take to answer.

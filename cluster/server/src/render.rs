@@ -14,11 +14,10 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use stormglass_node::cells::{Address, Resume};
 use stormglass_node::client::Written;
-use stormglass_node::client::{Cell, Entry, MigrationReport, Row, Values};
+use stormglass_node::client::{Cell, Entry, MigrationReport, Row};
 use stormglass_node::coordinator::{ConsistencyReport, Said};
 use stormglass_node::documents::Patch;
 use stormglass_node::outcome::Error;
-use stormglass_node::outcome::Failure;
 use stormglass_node::wire::{CellsCost, IndexState, MigrationState, QueryCost};
 use stormglass_node::world::NodeId;
 
@@ -72,7 +71,7 @@ pub fn cell_json(cell: &Cell) -> Value {
 }
 
 /// A read result as JSON fields.
-pub fn read_fields(key: &[u8], read: &Values, report: Option<&ConsistencyReport>) -> Map<String, Value> {
+pub fn read_fields(key: &[u8], read: &Entry, report: Option<&ConsistencyReport>) -> Map<String, Value> {
     let mut fields = object_of_key(key);
     fields.insert("version".to_string(), read.version.map(|version| version.to_string()).into());
     fields.insert("report".to_string(), report.map(report_json).into());
@@ -95,40 +94,34 @@ pub fn with_expiry(mut fields: Map<String, Value>, expires: Option<WallTime>) ->
     fields
 }
 
-/// The outcome of one read of a batch.
-pub fn batch_read_json(key: &[u8], read: &Result<Values, Failure>, expires: Option<WallTime>) -> Value {
-    let mut fields = read.as_ref().map_or_else(|_| object_of_key(key), |read| read_fields(key, read, None));
-    fields.remove("report");
-    with_outcome(with_expiry(fields, expires), read.as_ref().err().map(|failure| ("not_read", failure)))
-}
-
-/// Like [`batch_read_json`], for an entry that has its expiry time. See [`fields_json`] for `as_document`.
-#[doc(hidden)]
+/// The outcome of one read of a batch. See [`fields_json`] for `as_document`.
 pub fn batch_entry_text(key: &[u8], read: &Result<Entry, Error>, as_document: bool) -> String {
-    let expires = read.as_ref().ok().and_then(|entry| entry.expires);
-    match batch_read_json(key, &read.clone().map(Values::from).map_err(Failure::from), expires) {
-        Value::Object(fields) => fields_json(fields, as_document),
-        other => other.to_string(),
-    }
+    let mut fields = match read {
+        Ok(entry) => with_expiry(read_fields(key, entry, None), entry.expires),
+        Err(_) => object_of_key(key),
+    };
+    fields.remove("report");
+    fields_json(with_outcome(fields, read.as_ref().err().map(|error| ("not_read", error))), as_document)
 }
 
 /// The outcome of one write of a batch, added to the fields that identify it.
-pub fn batch_write_json(mut fields: Map<String, Value>, written: &Result<Written, Failure>) -> Value {
+pub fn batch_write_json(mut fields: Map<String, Value>, written: &Result<Written, Error>) -> Value {
     if let Ok(written) = written {
         fields.insert("version".to_string(), written.version.to_string().into());
         fields.insert("warnings".to_string(), written.warnings.clone().into());
     }
     let failure = written.as_ref().err();
-    with_outcome(fields, failure.map(|failure| (if failure.unknown { "unknown" } else { "not_applied" }, failure)))
+    with_outcome(fields, failure.map(|failure| (if failure.is_unknown() { "unknown" } else { "not_applied" }, failure)))
+        .into()
 }
 
-fn with_outcome(mut fields: Map<String, Value>, failed: Option<(&str, &Failure)>) -> Value {
+fn with_outcome(mut fields: Map<String, Value>, failed: Option<(&str, &Error)>) -> Map<String, Value> {
     if let Some((_, failure)) = failed {
-        fields.insert("code".to_string(), failure.code().as_str().into());
-        fields.insert("error".to_string(), failure.message().into());
+        fields.insert("code".to_string(), failure.code.as_str().into());
+        fields.insert("error".to_string(), failure.message.as_str().into());
     }
     fields.insert("outcome".to_string(), failed.map_or("ok", |(outcome, _)| outcome).into());
-    Value::Object(fields)
+    fields
 }
 
 /// Adds the field `value`, which is null if there is none.

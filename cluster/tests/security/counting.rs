@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use cluster::client::{BatchPut, Client, Item, Start, Transaction, Watch};
+use cluster::client::requester::Requester;
+use cluster::client::{BatchPut, Item, Start, Transaction, Watch};
 use cluster::world::real::RealClusterWorld;
 
 use super::requests::{code, connect, guard, requests};
@@ -39,7 +40,7 @@ async fn every_type_of_request_is_counted() {
     let all = || count(&secured, &token, "stormglass_requests_total");
     let connected = RealClusterWorld::connect_through(&secured.address, Some(guard(&secured, "certs/root", None)));
     let (world, node) = connected.await.unwrap();
-    let mut client = Client::new(world, node).in_keyspace("kv");
+    let mut client = Requester::new(world, node).in_keyspace("kv");
     let before = all();
     client.read_range("a".into(), "b".into(), 1, None, PATIENCE).await.result.unwrap();
     assert_eq!(all(), before + 1);

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::config::TlsFiles;
-use cluster::outcome::{ErrorCode, Failure};
+use cluster::outcome::{Error, ErrorCode};
 use cluster::wire::{self, Body};
 use cluster::world::real::{Ending, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, Network, NodeId, Peer};
@@ -110,7 +110,7 @@ pub(super) async fn code(network: &TcpNetwork, number: u64, body: &Body) -> Opti
     network.send(Peer::Node(NodeId(1)), wire::encode(number, 0, body.clone()));
     let (_, frame) = tokio::time::timeout(PATIENCE, network.recv()).await.unwrap();
     let Body::ClientReply(reply) = wire::decode(frame).unwrap().body else { panic!("not a reply") };
-    reply.failure.map(|failure| Failure::from_wire(failure).code())
+    reply.failure.map(|failure| Error::from_wire(failure).code)
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use cluster::client::{Client, Item, Pool, Requirement, Search, Start, Transaction, Watch};
+use cluster::client::requester::{Pool, Requester, Routing};
+use cluster::client::{Item, Requirement, Search, Start, Transaction, Watch};
 use cluster::world::real::RealClusterWorld;
 use engine::world::Rng;
 use tokio::runtime::Runtime;
@@ -19,7 +20,7 @@ const CLIENTS: u64 = 16;
 const ACCOUNTS: u64 = 100;
 
 /// Returns how many requests it had to repeat, and how many of those had been applied.
-async fn check_out(mut clients: Vec<Client<RealClusterWorld>>, next: Arc<AtomicU64>, orders: u64) -> (u64, u64) {
+async fn check_out(mut clients: Vec<Requester>, next: Arc<AtomicU64>, orders: u64) -> (u64, u64) {
     let (mut repeated, mut replayed) = (0, 0);
     loop {
         let order = next.fetch_add(1, Ordering::Relaxed);
@@ -46,7 +47,7 @@ async fn check_out(mut clients: Vec<Client<RealClusterWorld>>, next: Arc<AtomicU
 }
 
 /// Builds the balances from the feed alone. Every order must change two accounts, each from its last value.
-async fn follow(mut client: Client<RealClusterWorld>, orders: u64) -> Vec<i64> {
+async fn follow(mut client: Requester, orders: u64) -> Vec<i64> {
     let (mut watch, mut heard) = (Watch::new(Start::Oldest), Instant::now());
     let (mut balances, mut versions, mut transactions) = (vec![0; ACCOUNTS as usize], BTreeMap::new(), BTreeSet::new());
     let mut count = 0;
@@ -66,7 +67,7 @@ async fn follow(mut client: Client<RealClusterWorld>, orders: u64) -> Vec<i64> {
     balances
 }
 
-async fn balances(client: &mut Client<RealClusterWorld>, keyspace: &str) -> Vec<i64> {
+async fn balances(client: &mut Requester, keyspace: &str) -> Vec<i64> {
     let reads = Transaction::new((0..ACCOUNTS).map(|account| Item::get(keyspace, account.to_string())));
     let items = client.transact(&reads, TIMEOUT).await.unwrap().committed().unwrap();
     items.iter().map(|item| balance(item.value.as_deref())).collect()
@@ -89,8 +90,9 @@ fn every_checkout_happens_once_and_the_feed_and_a_backup_agree() {
         runtime.spawn(check_out(clients.into(), next.clone(), orders))
     }));
     let (world, seed) = runtime.block_on(RealClusterWorld::connect(&first)).unwrap();
-    let follower = runtime
-        .spawn(async move { follow(Pool::new(world, seed, &[]).client().in_keyspace("accounts"), orders).await });
+    let follower = runtime.spawn(async move {
+        follow(Pool::new(world, seed, &[], Routing::ByKey).requester().in_keyspace("accounts"), orders).await
+    });
     let (mut kills, mut is_backed_up) = (0, false);
     while !is_backed_up || !shoppers.iter().all(|shopper| shopper.is_finished()) {
         thread::sleep(uptime);
@@ -130,7 +132,7 @@ fn every_checkout_happens_once_and_the_feed_and_a_backup_agree() {
 }
 
 /// Returns its commits after `is_measured` is set, and the longest that one of them took.
-async fn contend(mut client: Client<RealClusterWorld>, seed: u64, flags: Arc<[AtomicBool; 2]>) -> (u64, Duration) {
+async fn contend(mut client: Requester, seed: u64, flags: Arc<[AtomicBool; 2]>) -> (u64, Duration) {
     let ([is_measured, is_over], mut rng) = (&*flags, Rng::from_seed(seed));
     let (mut commits, mut longest) = (0, Duration::ZERO);
     while !is_over.load(Ordering::Relaxed) || commits == 0 {

@@ -6,7 +6,8 @@ mod storage;
 
 use std::time::Duration;
 
-use cluster::client::{Client, Item, Transaction};
+use cluster::client::requester::Requester;
+use cluster::client::{Item, Transaction};
 use cluster::limits::MAX_VALUE_BYTES;
 use cluster::outcome::ErrorCode;
 use cluster::world::real::RealClusterWorld;
@@ -24,9 +25,9 @@ fn insist(address: &str, words: &str) {
     });
 }
 
-async fn connect(address: &str) -> Client<RealClusterWorld> {
+async fn connect(address: &str) -> Requester {
     let (world, node) = RealClusterWorld::connect(address).await.unwrap();
-    Client::new(world, node)
+    Requester::new(world, node)
 }
 
 fn balance(document: Option<&[u8]>) -> i64 {

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use cluster::client::{Client, Transaction};
+use cluster::client::Transaction;
 use cluster::config::NodeConfig;
 use cluster::maintenance::MaintenanceTask;
 use cluster::node::Node;
@@ -35,7 +35,7 @@ async fn storage_returns_to_its_level() {
     let run = async |count: u64| {
         let mut clients = tokio::task::JoinSet::new();
         for number in 0..CLIENTS {
-            let (mut client, mut rng) = (Client::within(&node), Rng::from_seed(number + count));
+            let (mut client, mut rng) = (node.requester(), Rng::from_seed(number + count));
             clients.spawn(async move {
                 for turn in (number..count).step_by(CLIENTS as usize) {
                     let items = transfer(turn % ACCOUNTS, (turn + rng.within(1..ACCOUNTS)) % ACCOUNTS, 1);
@@ -48,7 +48,7 @@ async fn storage_returns_to_its_level() {
         }
         clients.join_all().await;
     };
-    let mut operator = Client::within(&node);
+    let mut operator = node.requester();
     let mut compacted = async || {
         operator.maintain(MaintenanceTask::Compact, TIMEOUT).await.unwrap();
         node.engine_statistics().table_bytes()

@@ -13,7 +13,7 @@
 //! ```
 //!
 //! The path of one write: `run::sessions` records the invocation in the `history` at true time and passes the write to the real
-//! `cluster::client`. Its frames cross the simulated network to a real node on a simulated machine, whose engine appends and syncs
+//! client. Its frames cross the simulated network to a real node on a simulated machine, whose engine appends and syncs
 //! on its simulated disk. The reply completes the operation in the history. A read takes the same path. Every message, disk operation and
 //! timer is hashed into the trace. The same scenario and seed give the same trace hash on every machine.
 //!

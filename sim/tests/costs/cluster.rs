@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use cluster::cells::{Family, Layout};
+use cluster::client::requester::Requester;
 use cluster::config::NodeConfig;
 use cluster::documents::IndexDefinition;
 use cluster::metadata::command::{Command, Request};
@@ -39,7 +40,7 @@ pub(super) struct Cluster {
     pub(super) first_node: Node<NodeWorld>,
     world: ClientWorld,
     pub(super) client: Client,
-    operator: cluster::client::Client<ClientWorld>,
+    operator: Requester,
 }
 
 impl Cluster {
@@ -69,7 +70,7 @@ impl Cluster {
             machines.push(machine);
         }
         simulator.sleep_micros(5 * SECOND_MICROS).await;
-        let operator = cluster::client::Client::new(simulator.client(ClientId(1), None), NodeId(1));
+        let operator = Requester::new(simulator.client(ClientId(1), None), NodeId(1));
         let world = simulator.client(ClientId(2), None);
         let client = Client::builder().timeout(TIMEOUT).in_world(world.clone(), NodeId(1), &[]);
         Self { simulator, machines, first_node: first_node.get().unwrap().clone(), world, client, operator }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use cluster::client::requester::Requester;
 use cluster::config::NodeConfig;
 use cluster::metadata::{Command, Conflict, Keyspace, Request};
 use cluster::node::Node;
@@ -61,8 +62,8 @@ async fn run(simulator: Simulator) {
     simulator.sleep_micros(5 * SECOND_MICROS).await;
     let keyspace = Keyspace { replication: 3, conflict: Conflict::Linearizable, ..Keyspace::default() };
     let create = Request::Change(Command::CreateKeyspace { name: "counters".into(), keyspace });
-    let mut operator = cluster::client::Client::new(simulator.client(ClientId(1), None), NodeId(1));
-    operator.metadata(&create, Duration::from_secs(5)).await.expect("the nodes are healthy");
+    let mut operator = Requester::new(simulator.client(ClientId(1), None), NodeId(1));
+    operator.administer(create.into(), Duration::from_secs(5)).await.expect("the nodes are healthy");
 
     let world = simulator.client(ClientId(2), None);
     let client = Client::builder().timeout(Duration::from_secs(2)).in_world(world.clone(), NodeId(1), &[]);

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use cluster::client::{Client, Expiry};
+use cluster::client::Expiry;
 use cluster::config::NodeConfig;
 use cluster::documents::IndexOn;
 use cluster::metadata::{Command, Conflict, Keyspace, Kind, Request};
@@ -18,13 +18,13 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 async fn stored_after_a_minute(node: &Node<NodeWorld>, clock: &impl Clock, conflict: Conflict) -> Vec<&'static str> {
     let name = format!("{conflict:?}");
     let (mut client, keyspace) =
-        (Client::within(node).in_keyspace(&name), Keyspace { replication: 1, conflict, ..Keyspace::default() });
+        (node.requester().in_keyspace(&name), Keyspace { replication: 1, conflict, ..Keyspace::default() });
     let on = IndexOn { path: "a".to_string(), range: false, each: false };
     for command in [
         Command::CreateKeyspaceOfKind { name: name.clone(), keyspace, kind: Kind::Document },
         Command::CreateIndex { keyspace: name.clone(), name: "a".to_string(), on },
     ] {
-        client.metadata(&Request::Change(command), TIMEOUT).await.expect("the node is healthy");
+        client.administer(Request::Change(command).into(), TIMEOUT).await.expect("the node is healthy");
     }
     let ttls = [("expired", Some(1)), ("living", Some(600)), ("permanent", None)];
     for (key, seconds) in ttls {

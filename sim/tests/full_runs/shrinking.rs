@@ -45,8 +45,9 @@ fn a_run_that_reads_old_values_names_the_read_and_the_writes() {
     let lines = "workload: { duration: 4s, rate: 200/s, keys: { count: 4 }, consistency: { read: one, write: one } }\n\
                  at_least: { read: 1, write: 1 }\nfaults:\n  - { at: 1s, for: 2s, isolate: { node: n1 } }\n";
     let mut plan = plan(lines);
-    plan.expect =
-        Scenario::parse("y.yaml", "name: y\nabout: y\nexpect: { stale_reads: 0 }\n").expect("all required fields are set").expect;
+    plan.expect = Scenario::parse("y.yaml", "name: y\nabout: y\nexpect: { stale_reads: 0 }\n")
+        .expect("all required fields are set")
+        .expect;
     let evidence = Evidence::of_run(&plan, &plan.run(1));
     let (reads, writes): (Vec<&ListedOperation>, Vec<&ListedOperation>) =
         evidence.operations.iter().partition(|operation| operation.kind == OperationKind::Read);

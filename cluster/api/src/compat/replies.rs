@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use stormglass_model::documents::DocumentError;
 use stormglass_model::versioning::{Expires, Stamp};
-use stormglass_protocol::outcome::{Error, ErrorCode, Failure};
+use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::wire::{self, ClientReply, DocumentReply, Fact, KeyValue, Report, Version};
 
 use super::batches::{GetItemReply, PutItemReply};
@@ -181,9 +181,8 @@ struct ItemFailure {
 
 fn encode_item<T>(item: Result<impl Into<T>, Error>) -> Result<T, ItemFailure> {
     item.map(Into::into).map_err(|error| {
-        let code = error.code;
-        let Failure { unknown, kind, reason } = Failure::from(error).with_code(code);
-        ItemFailure { unknown, kind: kind.to_wire(), reason }
+        let message = Error::from_wire(error.to_wire()).message;
+        ItemFailure { unknown: error.is_unknown(), kind: error.kind.to_wire(), reason: error.code.attach(&message) }
     })
 }
 

@@ -36,8 +36,7 @@ use stormglass_commands::arguments::usual_node;
 use stormglass_commands::connection::dial;
 use stormglass_commands::error::Failed;
 use stormglass_commands::output::print;
-use stormglass_node::client::{Client, Pool};
-use stormglass_node::world::real::RealClusterWorld;
+use stormglass_node::client::requester::{Pool, Requester, Routing};
 use stormglass_node::world::{ClusterWorld, Network, NodeId};
 
 use self::arguments::Bench;
@@ -153,7 +152,7 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
 }
 
 /// The clients, each with the node that it was given.
-async fn connect(bench: &Bench, nodes: &[String]) -> Result<Vec<(Client<RealClusterWorld>, NodeId)>, Failed> {
+async fn connect(bench: &Bench, nodes: &[String]) -> Result<Vec<(Requester, NodeId)>, Failed> {
     let mut clients = Vec::new();
     if bench.pool {
         let (world, seed) = dial(&nodes.join(",")).await?;
@@ -167,20 +166,20 @@ async fn connect(bench: &Bench, nodes: &[String]) -> Result<Vec<(Client<RealClus
                 others.push(node);
             }
         }
-        let pool = Pool::new(world, seed, &others);
-        clients.extend((0..bench.clients).map(|_| (pool.client(), seed)));
+        let pool = Pool::new(world, seed, &others, Routing::ByKey);
+        clients.extend((0..bench.clients).map(|_| (pool.requester(), seed)));
         return Ok(clients);
     }
     for number in 0..bench.clients {
         let (world, node) = dial(&nodes[number as usize % nodes.len()]).await?;
-        clients.push((Client::new(world, node), node));
+        clients.push((Requester::new(world, node), node));
     }
     Ok(clients)
 }
 
 async fn run_client(
     session: u64,
-    (client, node): (Client<RealClusterWorld>, NodeId),
+    (client, node): (Requester, NodeId),
     shared: &Shared,
     started: Instant,
 ) -> Result<Tally, Failed> {
@@ -233,7 +232,7 @@ async fn run_client(
             recorder.completed(&event, value, &result, ended.saturating_since(started))?;
         }
         if let Err(failure) = &result {
-            tally.failure.get_or_insert_with(|| failure.message().to_string());
+            tally.failure.get_or_insert_with(|| failure.message.clone());
         }
         match &result {
             Ok(()) => {
@@ -242,7 +241,7 @@ async fn run_client(
                     ledger.acked(&key, value)?;
                 }
             }
-            Err(failure) if failure.unknown => {
+            Err(failure) if failure.is_unknown() => {
                 tally.unknown += 1;
                 process += 1_000_000;
             }

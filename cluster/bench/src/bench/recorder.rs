@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use serde_json::json;
 use stormglass_commands::error::Failed;
-use stormglass_node::coordinator::{Failure, Level};
+use stormglass_node::coordinator::Level;
+use stormglass_node::outcome::Error;
 use stormglass_node::world::NodeId;
 
 use super::line_file::LineFile;
@@ -49,13 +50,13 @@ impl Recorder {
         &self,
         event: &Event,
         value: Option<&str>,
-        result: &Result<(), Failure>,
+        result: &Result<(), Error>,
         at: Duration,
     ) -> Result<(), Failed> {
         let (kind, error) = match result {
             Ok(()) => ("ok", None),
-            Err(failure) if failure.unknown => ("info", Some(failure.message())),
-            Err(failure) => ("fail", Some(failure.message())),
+            Err(failure) if failure.is_unknown() => ("info", Some(failure.message.as_str())),
+            Err(failure) => ("fail", Some(failure.message.as_str())),
         };
         self.line(event, kind, value, error, at)
     }

@@ -12,10 +12,11 @@ use stormglass_commands::arguments::Asked;
 use stormglass_commands::connection::admin;
 use stormglass_commands::error::Failed;
 use stormglass_node::cells::{Address, Column, Rows, Selection};
-use stormglass_node::client::Client;
-use stormglass_node::coordinator::{Failure, Level};
+use stormglass_node::client::Search;
+use stormglass_node::client::requester::Requester;
+use stormglass_node::coordinator::Level;
 use stormglass_node::metadata::{Conflict, Kind};
-use stormglass_node::world::real::RealClusterWorld;
+use stormglass_node::outcome::Error;
 use stormglass_server::render::readable;
 
 use super::arguments::Bench;
@@ -27,8 +28,6 @@ const PAGE: usize = 1_000;
 
 /// Attempts per read.
 const ATTEMPTS: usize = 5;
-
-type Connection = Client<RealClusterWorld>;
 
 enum Model {
     Values,
@@ -75,7 +74,7 @@ impl Store {
         Ok(Self { keyspace, model, level, timeout })
     }
 
-    pub(super) async fn put(&self, client: &mut Connection, key: &str, text: &str) -> Result<(), Failure> {
+    pub(super) async fn put(&self, client: &mut Requester, key: &str, text: &str) -> Result<(), Error> {
         let row = Bytes::from(key.to_string());
         let text_bytes = || Bytes::from(text.to_string());
         let (key, value) = match &self.model {
@@ -86,16 +85,16 @@ impl Store {
                 text_bytes(),
             ),
         };
-        client.put(key, value, self.level, self.timeout).await.result.map(drop)
+        client.put(key, value, Some(self.level), self.timeout).await.result.map(drop)
     }
 
-    pub(super) async fn get(&self, client: &mut Connection, key: &str) -> Result<Option<String>, Failure> {
+    pub(super) async fn get(&self, client: &mut Requester, key: &str) -> Result<Option<String>, Error> {
         let key = Bytes::from(key.to_string());
         if let Model::Cells { columns, .. } = &self.model {
-            let page = client.cells(&latest(&Rows::One(key), columns), self.level, self.timeout).await.result?;
+            let page = client.cells(&latest(&Rows::One(key), columns), Some(self.level), self.timeout).await.result?;
             return Ok(page.cells.first().map(|cell| readable(&cell.value)));
         }
-        let value = client.get(key, self.level, self.timeout).await.result?.value;
+        let value = client.read(key, Some(self.level), self.timeout).await.result?.values.into_iter().next();
         Ok(value.map(|value| {
             let parsed = matches!(self.model, Model::Documents).then(|| serde_json::from_slice::<Value>(&value).ok());
             let text = parsed.flatten().and_then(|document| Some(document["value"].as_str()?.to_string()));
@@ -104,14 +103,15 @@ impl Store {
     }
 
     /// The keys from `from` until `until`. Each page is retried.
-    pub(super) async fn keys(&self, client: &mut Connection, from: Bytes, until: Bytes) -> Result<Vec<Bytes>, Failure> {
+    pub(super) async fn keys(&self, client: &mut Requester, from: Bytes, until: Bytes) -> Result<Vec<Bytes>, Error> {
         // Copies, because a slice would keep its whole page in memory.
         let mut keys = Vec::new();
         if let Model::Cells { columns, .. } = &self.model {
             let all = Selection { limit: PAGE as _, ..latest(&Rows::Between(from, until), columns) };
             let mut next = Some(all.clone());
             while let Some(selection) = next {
-                let page = patiently(async || client.cells(&selection, self.level, self.timeout).await.result).await?;
+                let page =
+                    patiently(async || client.cells(&selection, Some(self.level), self.timeout).await.result).await?;
                 keys.extend(page.cells.into_iter().map(|cell| Bytes::copy_from_slice(&cell.address.row)));
                 next = page.next.map(|resume| all.clone().after(resume));
             }
@@ -119,9 +119,20 @@ impl Store {
         }
         let mut next = Some(from);
         while let Some(from) = next {
-            let scan = async || client.scan(from.clone(), until.clone(), PAGE, self.level, self.timeout).await.result;
+            let scan = async || {
+                client
+                    .search_unversioned(
+                        &Search::keys(from.clone(), until.clone()),
+                        Bytes::new(),
+                        PAGE,
+                        Some(self.level),
+                        self.timeout,
+                    )
+                    .await
+                    .result
+            };
             let page = patiently(scan).await?;
-            keys.extend(page.rows.into_iter().map(|(key, _)| Bytes::copy_from_slice(&key)));
+            keys.extend(page.rows.into_iter().map(|row| Bytes::copy_from_slice(&row.key)));
             next = page.next;
         }
         Ok(keys)
@@ -134,7 +145,7 @@ fn latest(rows: &Rows, columns: &[Column]) -> Selection {
 }
 
 /// Retries a read a few times: reads are idempotent, and a lost frame says nothing about the data.
-pub(super) async fn patiently<T>(mut ask: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+pub(super) async fn patiently<T>(mut ask: impl AsyncFnMut() -> Result<T, Error>) -> Result<T, Error> {
     let mut last = ask().await;
     for _ in 1..ATTEMPTS {
         if last.is_ok() {

@@ -6,10 +6,11 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use serde_json::json;
-use stormglass_commands::connection::connect;
+use stormglass_commands::connection::dial;
 use stormglass_commands::data::keys::warn;
 use stormglass_commands::error::Failed;
 use stormglass_commands::output::print;
+use stormglass_node::client::requester::Requester;
 use stormglass_server::render::readable;
 
 use super::arguments::Bench;
@@ -23,7 +24,8 @@ pub(super) async fn verify(file: &Path, bench: &Bench, json: bool) -> Result<Exi
     let sent = ledger::read(file)?;
     let address = &super::nodes(bench)[0];
     let store = Store::look_up(bench, address).await?;
-    let mut client = connect(address).await?.in_keyspace(&store.keyspace);
+    let (world, node) = dial(address).await?;
+    let mut client = Requester::new(world, node).in_keyspace(&store.keyspace);
     let mut violations = Vec::new();
     let acknowledged = sent.values().filter(|sent| sent.acknowledged).count();
     let mut found_unacknowledged = 0_usize;
@@ -62,7 +64,7 @@ pub(super) async fn verify(file: &Path, bench: &Bench, json: bool) -> Result<Exi
 
 /// Scans all keys in the benchmark's key ranges for ones that were never sent. Returns the number scanned.
 async fn scan_for_strangers(
-    client: &mut stormglass_node::client::Client<stormglass_node::world::real::RealClusterWorld>,
+    client: &mut Requester,
     store: &Store,
     sent: &std::collections::BTreeMap<String, Sent>,
     violations: &mut Vec<String>,

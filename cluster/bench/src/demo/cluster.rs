@@ -386,16 +386,16 @@ impl Cluster {
         let joined = async {
             let door = self.create(node).await?;
             self.answers(node).await?;
-            let mut client = connect(&asked).await?;
-            client.metadata(&Request::Change(added(node, &door, "")), PATIENCE).await?;
+            let client = connect(&asked).await?;
+            client.admin().timeout(PATIENCE).metadata(Request::Change(added(node, &door, ""))).await?;
             let looks = Looks::within(PATIENCE);
-            while members(&mut client, ATTEMPT).await?.get(&node).is_none_or(|member| member.disk == 0) {
+            while members(&client, ATTEMPT).await?.get(&node).is_none_or(|member| member.disk == 0) {
                 if !looks.again().await {
                     return Err(Failed::environment(format!("{node} was added, but has not joined yet")));
                 }
             }
             let evenly = Command::Balance(Balance { evenly: true, is_paused: false });
-            client.metadata(&Request::Change(evenly), PATIENCE).await?;
+            client.admin().timeout(PATIENCE).metadata(Request::Change(evenly)).await?;
             self.note(|record, _| record.join());
             Ok(node)
         };

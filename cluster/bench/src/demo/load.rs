@@ -103,7 +103,7 @@ async fn run(demo: Arc<Demo>, node: NodeId, is_write: bool) {
         }
         let key = format!("load:{}", turn % KEYS);
         let value = is_write.then(|| Bytes::from(format!("write {turn} through {node}")));
-        let is_ok = match &mut client {
+        let is_ok = match &client {
             Some(connected) => {
                 let asked = Asked { node, key: key.into(), value, level: Level::Quorum };
                 let outcome = ask(connected, &demo.ledger, &asked).await.outcome;

@@ -12,10 +12,10 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use serde::Serialize;
-use stormglass_node::client::{Client, Versioned};
-use stormglass_node::coordinator::{Completed, ConsistencyReport, Failure, FailureKind, Level};
+use stormglass_node::client::{Client, Detailed, Written};
+use stormglass_node::coordinator::{ConsistencyReport, FailureKind, Level};
+use stormglass_node::outcome::{Error, ErrorCode};
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::render::readable;
 
 use super::ledger::{Acknowledged, Ledger, Verdict, judge};
@@ -81,11 +81,11 @@ pub(super) struct Answer {
 }
 
 /// Connects to a node. The request timeout applies, because the node may be paused.
-pub(super) async fn connect(address: &str) -> Result<Client<RealClusterWorld>, Failure> {
+pub(super) async fn connect(address: &str) -> Result<Client, Error> {
     let connected = tokio::time::timeout(TIMEOUT, stormglass_commands::connection::connect(address)).await;
-    let refused = |reason: &str| Failure::not_applied(FailureKind::Timeout, reason);
+    let refused = |reason: &str| Error::not_applied(ErrorCode::Timeout, reason);
     match connected {
-        Ok(Ok(client)) => Ok(client.without_session()),
+        Ok(Ok(client)) => Ok(client),
         Ok(Err(failed)) => Err(refused(failed.message())),
         Err(_) => Err(refused("the node accepts connections but does not respond")),
     }
@@ -95,24 +95,25 @@ pub(super) async fn connect(address: &str) -> Result<Client<RealClusterWorld>, F
 pub(super) async fn ask_once(address: &str, ledger: &Mutex<Ledger>, asked: &Asked) -> Answer {
     let began = Instant::now();
     match connect(address).await {
-        Ok(mut client) => ask(&mut client, ledger, asked).await,
+        Ok(client) => ask(&client, ledger, asked).await,
         Err(failure) => {
             let outcome = Outcome::Unreachable;
-            Answer { outcome, reason: Some(failure.message().to_string()), ..Answer::new(asked, None, began) }
+            Answer { outcome, reason: Some(failure.message), ..Answer::new(asked, None, began) }
         }
     }
 }
 
 /// Sends a request, and compares the result with the writes acknowledged earlier.
-pub(super) async fn ask(client: &mut Client<RealClusterWorld>, ledger: &Mutex<Ledger>, asked: &Asked) -> Answer {
+pub(super) async fn ask(client: &Client, ledger: &Mutex<Ledger>, asked: &Asked) -> Answer {
     let ledger = || ledger.lock().unwrap_or_else(PoisonError::into_inner);
     let began = Instant::now();
     let key = asked.key.clone();
     if let Some(value) = asked.value.clone() {
-        let Completed { result, report } = client.put(key, value.clone(), asked.level, TIMEOUT).await;
+        let Detailed { result, report, .. } =
+            client.put(key, value.clone()).level(asked.level).timeout(TIMEOUT).detailed().await;
         let answer = Answer::new(asked, report.as_ref(), began);
         return match result {
-            Ok(version) => {
+            Ok(Written { version, .. }) => {
                 ledger().note(&asked.key, Acknowledged { version, value });
                 answer
             }
@@ -120,13 +121,13 @@ pub(super) async fn ask(client: &mut Client<RealClusterWorld>, ledger: &Mutex<Le
         };
     }
     let latest = ledger().latest(&key);
-    let Completed { result, report } = client.get(key, asked.level, TIMEOUT).await;
+    let Detailed { result, report, .. } = client.entry(key).level(asked.level).timeout(TIMEOUT).detailed().await;
     let answer = Answer::new(asked, report.as_ref(), began);
     match result {
-        Ok(Versioned { value, version }) => {
-            let is_stale = judge(version, latest.as_ref()) == Verdict::Stale;
+        Ok(entry) => {
+            let is_stale = judge(entry.version, latest.as_ref()) == Verdict::Stale;
             let latest = latest.filter(|_| is_stale).map(|latest| shown(&latest.value));
-            Answer { value: value.as_deref().map(shown), is_stale, latest, ..answer }
+            Answer { value: entry.value().map(|value| shown(value)), is_stale, latest, ..answer }
         }
         Err(failure) => answer.failed(failure),
     }
@@ -152,14 +153,14 @@ impl Answer {
         }
     }
 
-    fn failed(self, failure: Failure) -> Self {
+    fn failed(self, failure: Error) -> Self {
         let outcome = match failure.kind {
-            _ if failure.unknown && self.is_write => Outcome::Unknown,
+            _ if failure.is_unknown() && self.is_write => Outcome::Unknown,
             // A coordinator that times out reports its replicas, so an empty list means that it never responded.
             FailureKind::Timeout if self.replicas.is_empty() => Outcome::Unreachable,
             _ => Outcome::Refused,
         };
-        Self { outcome, reason: Some(failure.message().to_string()), ..self }
+        Self { outcome, reason: Some(failure.message), ..self }
     }
 }
 
@@ -183,7 +184,7 @@ mod tests {
             value: value.map(Bytes::from),
             level: Level::Quorum,
         };
-        let silence = || Failure::unknown(FailureKind::Timeout, "no answer");
+        let silence = || Error::unknown(ErrorCode::Timeout, "no answer");
         let report = ConsistencyReport::new(NodeId(1), Level::Quorum, 2, &[NodeId(1), NodeId(2)]);
         let outcome = |value, report| Answer::new(&asked(value), report, Instant::now()).failed(silence()).outcome;
         assert_eq!(outcome(None, Some(&report)), Outcome::Refused);

@@ -22,7 +22,6 @@ use stormglass_node::client::Client;
 use stormglass_node::metadata::{Command, Keyspace, Kind, Request};
 use stormglass_node::wire::CellsCost;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 
 use super::measure::progress;
 use super::nodes::{ANSWER, Nodes, PATIENCE, wait_for};
@@ -114,7 +113,7 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
     write(&address, KEYSPACE, rows * IN_ROW, json, cell).await?;
     let took = began.elapsed().as_secs_f64();
     // Memtable reads cost no blocks and new tables overlap, so compact and restart to measure a settled tree.
-    let (mut client, before) = begin_again(&mut nodes, &workplace).await?;
+    let (client, before) = begin_again(&mut nodes, &workplace).await?;
 
     let about = format!(
         "{} cells in {} rows, written at {} per second.",
@@ -150,14 +149,14 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
             let move_to = |key: &Bytes| Bytes::from([&of[..prefix - 1], &key[prefix - 1..]].concat());
             let selection =
                 Selection { from: move_to(&selection.from), until: move_to(&selection.until), ..selection.clone() };
-            sum.read(&mut client, selection).await?;
+            sum.read(&client, selection).await?;
         }
         costs.push(sum.tell(&table, name, READS));
     }
     for (name, columns) in [("all readings of 100 rows", vec![readings(None)]), ("all of 100 rows", vec![])] {
         let from = rows / 3;
         let mut sum = Sum::default();
-        sum.read(&mut client, Selection::of(&Rows::Between(row(from), row(from + SCANNED)), &columns)).await?;
+        sum.read(&client, Selection::of(&Rows::Between(row(from), row(from + SCANNED)), &columns)).await?;
         costs.push(sum.tell(&table, name, 1));
     }
 
@@ -165,8 +164,8 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
     let kept = rows * (COLUMNS + 1) * 2;
     let began = Instant::now();
     // Trigger retention now: it runs as part of a repair.
-    client.repair(true, ANSWER).await?;
-    while began.elapsed() < PATIENCE * 10 && fact(&mut client, "cells_reclaimed").await? < rows * IN_ROW - kept {
+    client.admin().timeout(ANSWER).repair(true).await?;
+    while began.elapsed() < PATIENCE * 10 && fact(&client, "cells_reclaimed").await? < rows * IN_ROW - kept {
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
     let reclaimed = began.elapsed();
@@ -207,10 +206,10 @@ struct Sum {
 }
 
 impl Sum {
-    async fn read(&mut self, client: &mut Client<RealClusterWorld>, selection: Selection) -> Result<(), Failed> {
+    async fn read(&mut self, client: &Client, selection: Selection) -> Result<(), Failed> {
         let mut next = Some(selection);
         while let Some(selection) = next.take() {
-            let page = client.cells(&selection, None, PATIENCE).await.result?;
+            let page = client.cells(selection.clone()).timeout(PATIENCE).page().await?;
             self.cells += page.cells.len() as u64;
             self.bytes += page.cells.iter().map(|cell| cell.value.len() as u64).sum::<u64>();
             self.cost = page.costs.iter().fold(self.cost, |sum, cost| sum.and(*cost));
@@ -233,7 +232,7 @@ impl Sum {
 }
 
 async fn change(address: &str, command: Command) -> Result<(), Failed> {
-    connect(address).await?.metadata(&Request::Change(command), PATIENCE).await?;
+    connect(address).await?.admin().timeout(PATIENCE).metadata(Request::Change(command)).await?;
     Ok(())
 }
 
@@ -258,12 +257,12 @@ async fn write(
         let address = address.to_string();
         let keyspace = keyspace.to_string();
         tokio::spawn(async move {
-            let mut client = connect(&address).await?.in_keyspace(keyspace).without_session();
+            let client = connect(&address).await?.keyspace(&keyspace);
             // Each row has one writer, which writes the older cells first.
             for first in (writer * IN_ROW..cells).step_by((CLIENTS * IN_ROW) as usize) {
                 for number in first..cells.min(first + IN_ROW) {
                     let (address, value) = cell(number);
-                    client.put_cell(&address, value, None, PATIENCE).await.result?;
+                    client.put_cell(&address, value).timeout(PATIENCE).await?;
                     bar.inc(1);
                 }
             }
@@ -278,7 +277,7 @@ async fn write(
 }
 
 /// Stops the node, compacts it into one level and restarts it. Returns a client and the size of the tables.
-async fn begin_again(nodes: &mut Nodes, workplace: &Workplace) -> Result<(Client<RealClusterWorld>, u64), Failed> {
+async fn begin_again(nodes: &mut Nodes, workplace: &Workplace) -> Result<(Client, u64), Failed> {
     let node = NodeId(1);
     let data = workplace.path.join("data-n1");
     nodes.stop(node)?;
@@ -290,17 +289,17 @@ async fn begin_again(nodes: &mut Nodes, workplace: &Workplace) -> Result<(Client
     merged.await.map_err(|error| Failed::environment(format!("the engine failed: {error}")))??;
     nodes.begin(node, &workplace.path)?;
     let address = nodes.addresses[&node].clone();
-    let mut client = wait_for("the node after its restart", async || {
-        let mut client = connect(&address).await.ok()?.in_keyspace(KEYSPACE);
-        client.cells(&Selection::of(&Rows::One(row(0)), &[]), None, ANSWER).await.result.ok().map(|_| client)
+    let client = wait_for("the node after its restart", async || {
+        let client = connect(&address).await.ok()?.keyspace(KEYSPACE);
+        client.cells(Selection::of(&Rows::One(row(0)), &[])).timeout(ANSWER).page().await.ok().map(|_| client)
     })
     .await?;
-    let bytes = fact(&mut client, "data_bytes").await?;
+    let bytes = fact(&client, "data_bytes").await?;
     Ok((client, bytes))
 }
 
-async fn fact(client: &mut Client<RealClusterWorld>, name: &str) -> Result<u64, Failed> {
-    let facts = client.status(ANSWER).await?;
+async fn fact(client: &Client, name: &str) -> Result<u64, Failed> {
+    let facts = client.admin().timeout(ANSWER).status().await?;
     let count = facts.iter().find(|(known, _)| known == name).and_then(|(_, count)| count.parse().ok());
     count.ok_or_else(|| Failed::environment(format!("the node does not report its {name}")))
 }
@@ -322,7 +321,7 @@ async fn busiest(address: &str, keyspace: &str, is_salted: bool, json: bool) -> 
         (address, Bytes::from_static(b"event"))
     };
     write(address, keyspace, 20_000, json, event).await?;
-    let hot = connect(address).await?.hot(ANSWER).await?;
+    let hot = connect(address).await?.admin().timeout(ANSWER).hot().await?;
     let counts = hot.most.iter().filter(|count| count.keyspace == keyspace && count.key.is_none());
     let counts: Vec<u64> = counts.map(|count| count.writes).collect();
     Ok(counts.iter().copied().max().unwrap_or(0) as f64 / counts.iter().sum::<u64>().max(1) as f64)

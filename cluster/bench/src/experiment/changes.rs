@@ -142,8 +142,8 @@ async fn change(address: &str, number: u64) {
     let value = Some(number.to_string());
     let set = Request::Change(Command::Set { name, value, expected: None });
     while let Err(_) | Ok(Err(_)) = async {
-        let mut client = connect(address).await?;
-        Ok::<_, Failed>(client.metadata(&set, ANSWER).await)
+        let client = connect(address).await?;
+        Ok::<_, Failed>(client.admin().timeout(ANSWER).metadata(set.clone()).await)
     }
     .await
     {
@@ -152,8 +152,8 @@ async fn change(address: &str, number: u64) {
 }
 
 async fn applied(nodes: &Nodes, node: NodeId) -> Option<u64> {
-    let mut client = connect(&nodes.addresses[&node]).await.ok()?;
-    status_of(&mut client, ANSWER).await.ok().map(|status| status.applied)
+    let client = connect(&nodes.addresses[&node]).await.ok()?;
+    status_of(&client, ANSWER).await.ok().map(|status| status.applied)
 }
 
 fn bytes_in(folder: &Path) -> Result<u64, Failed> {

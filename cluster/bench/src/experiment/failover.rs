@@ -16,6 +16,7 @@ use std::time::Instant;
 use clap::Args;
 use stormglass_commands::connection::connect;
 use stormglass_commands::error::Failed;
+use stormglass_node::client::Client;
 use stormglass_node::metadata::{Answer, Command, Plan, Request};
 use stormglass_node::world::NodeId;
 
@@ -145,28 +146,28 @@ async fn leader_but(addresses: &BTreeMap<NodeId, String>, killed: NodeId) -> Opt
 /// Advances the epoch without changing the placement.
 async fn new_epoch(addresses: &BTreeMap<NodeId, String>, but: NodeId) -> Option<u64> {
     let (_, address) = addresses.iter().find(|(node, _)| **node != but)?;
-    let mut client = connect(address).await.ok()?;
-    let plan = plan(&mut client, false).await?;
+    let client = connect(address).await.ok()?;
+    let plan = plan(&client, false).await?;
     let after_epoch = plan.epoch;
     let nodes = plan.nodes;
     let replication = plan.replication;
     let place = Request::Change(Command::Place { after_epoch, nodes, replication });
-    client.metadata(&place, ANSWER).await.ok().map(|_| after_epoch + 1)
+    client.admin().timeout(ANSWER).metadata(place).await.ok().map(|_| after_epoch + 1)
 }
 
-async fn plan(client: &mut Client, stale: bool) -> Option<Plan> {
+async fn plan(client: &Client, stale: bool) -> Option<Plan> {
     let read = Request::Read { prefix: "placement".to_string(), after: String::new(), stale };
-    let Ok(Answer::Documents { mut documents, .. }) = client.metadata(&read, ANSWER).await else { return None };
+    let Ok(Answer::Documents { mut documents, .. }) = client.admin().timeout(ANSWER).metadata(read).await else {
+        return None;
+    };
     serde_json::from_value(documents.remove("placement")?).ok()
 }
-
-type Client = stormglass_node::client::Client<stormglass_node::world::real::RealClusterWorld>;
 
 /// Records the placement that each node reports for its epoch.
 async fn look_at_plans(addresses: &BTreeMap<NodeId, String>, plans: &mut BTreeMap<u64, BTreeSet<String>>) {
     for address in addresses.values() {
-        if let Ok(mut client) = connect(address).await
-            && let Some(plan) = plan(&mut client, true).await
+        if let Ok(client) = connect(address).await
+            && let Some(plan) = plan(&client, true).await
         {
             let text = serde_json::to_string(&plan).expect("a plan is serializable");
             plans.entry(plan.epoch).or_default().insert(text);
@@ -175,9 +176,11 @@ async fn look_at_plans(addresses: &BTreeMap<NodeId, String>, plans: &mut BTreeMa
 }
 
 async fn setting(addresses: &BTreeMap<NodeId, String>, name: &str) -> Option<u64> {
-    let mut client = connect(addresses.values().next()?).await.ok()?;
+    let client = connect(addresses.values().next()?).await.ok()?;
     let read = Request::Read { prefix: format!("setting/{name}"), after: String::new(), stale: false };
-    let Ok(Answer::Documents { mut documents, .. }) = client.metadata(&read, ANSWER).await else { return None };
+    let Ok(Answer::Documents { mut documents, .. }) = client.admin().timeout(ANSWER).metadata(read).await else {
+        return None;
+    };
     documents.remove(&format!("setting/{name}"))?["value"].as_str()?.parse().ok()
 }
 
@@ -188,13 +191,13 @@ async fn write(writer: u64, addresses: BTreeMap<NodeId, String>, shared: Arc<Sha
     while !shared.is_over.load(Ordering::Acquire) {
         turn += 1;
         let address = addresses.values().nth(turn % addresses.len()).expect("there are nodes");
-        let Ok(mut client) = connect(address).await else { continue };
+        let Ok(client) = connect(address).await else { continue };
         while !shared.is_over.load(Ordering::Acquire) {
             written.sent += 1;
             let name = format!("w{writer}");
             let value = Some(written.sent.to_string());
             let set = Request::Change(Command::Set { name, value, expected: None });
-            if client.metadata(&set, ANSWER).await.is_err() {
+            if client.admin().timeout(ANSWER).metadata(set).await.is_err() {
                 break;
             }
             written.acknowledged = written.sent;

@@ -103,7 +103,7 @@ pub(super) async fn run(arguments: &Hints, json: bool) -> Result<ExitCode, Faile
 async fn counted(nodes: &[String]) -> Result<Counted, Failed> {
     let mut counted = Counted::default();
     for node in nodes {
-        for (name, value) in connect(node).await?.status(ANSWER).await? {
+        for (name, value) in connect(node).await?.admin().timeout(ANSWER).status().await? {
             let number = || value.parse::<u64>().unwrap_or_default();
             match name.as_str() {
                 "hints_given" => counted.given += number(),

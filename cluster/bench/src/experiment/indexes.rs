@@ -17,10 +17,9 @@ use clap::Args;
 use engine::world::Rng;
 use stormglass_commands::connection::connect;
 use stormglass_commands::error::Failed;
-use stormglass_node::client::{Client, Wanted};
+use stormglass_node::client::{Client, Row};
 use stormglass_node::documents::IndexOn;
 use stormglass_node::metadata::{Command, Conflict, Keyspace, Kind, Request};
-use stormglass_node::world::real::RealClusterWorld;
 
 use super::load::{key, put_each};
 use super::nodes::{ANSWER, Nodes, PATIENCE, wait_for};
@@ -109,8 +108,8 @@ fn document(number: u64, documents: u64, group: u64) -> Bytes {
     format!("{{\"owner\": {owner}, \"group\": {group}, \"text\": \"{text}\"}}").into()
 }
 
-async fn client(node: &str) -> Result<Client<RealClusterWorld>, Failed> {
-    Ok(connect(node).await?.in_keyspace(KEYSPACE))
+async fn client(node: &str) -> Result<Client, Failed> {
+    Ok(connect(node).await?.keyspace(KEYSPACE))
 }
 
 pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Failed> {
@@ -119,7 +118,7 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
     nodes.found(3, Some(3), 64).await?;
     let all: Vec<String> = nodes.addresses.values().cloned().collect();
     let change = async |command: Command| -> Result<(), Failed> {
-        Ok(connect(&all[0]).await?.metadata(&Request::Change(command), PATIENCE).await.map(drop)?)
+        Ok(connect(&all[0]).await?.admin().timeout(PATIENCE).metadata(Request::Change(command)).await.map(drop)?)
     };
     let keyspace = Keyspace { conflict: Conflict::Linearizable, ..Keyspace::default() };
     change(Command::CreateKeyspaceOfKind { name: KEYSPACE.to_string(), keyspace, kind: Kind::Document }).await?;
@@ -165,7 +164,7 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
     let mut row_bytes = 0;
     let mut entry_bytes = 0;
     for node in &all {
-        for state in connect(node).await?.indexes(KEYSPACE, ANSWER).await? {
+        for state in connect(node).await?.admin().timeout(ANSWER).indexes(KEYSPACE).await? {
             if state.name == "by-group" {
                 (row_bytes, entry_bytes) = (row_bytes + state.row_bytes, entry_bytes + state.entry_bytes);
             }
@@ -191,7 +190,7 @@ async fn write(writer: u64, writers: u64, seed: u64, shared: Arc<Shared>) -> Res
     let mut rng = Rng::from_seed(seed).fork(&format!("writer {writer}"));
     let count = lock(&shared.documents).len() as u64;
     let groups = shared.groups();
-    let mut client = client(&shared.nodes[writer as usize % shared.nodes.len()]).await?;
+    let client = client(&shared.nodes[writer as usize % shared.nodes.len()]).await?;
     while !shared.is_over.load(Ordering::Acquire) {
         let number = (rng.below(count) / writers * writers + writer).min(count - 1);
         if number % writers != writer {
@@ -200,7 +199,7 @@ async fn write(writer: u64, writers: u64, seed: u64, shared: Arc<Shared>) -> Res
         let group = rng.below(groups);
         let started = Instant::now();
         lock(&shared.documents)[number as usize].sent += 1;
-        client.put(key(number), document(number, count, group), None, PATIENCE).await.result?;
+        client.put(key(number), document(number, count, group)).timeout(PATIENCE).await?;
         {
             let known = &mut lock(&shared.documents)[number as usize];
             (known.answered, known.group) = (known.answered + 1, group);
@@ -230,11 +229,10 @@ async fn ask(
     rng: &mut Rng,
     until: Until,
 ) -> Result<u64, Failed> {
-    let mut client = client(&shared.nodes[0]).await?;
+    let client = client(&shared.nodes[0]).await?;
     if until != Until::Built {
         wait_for("an index that answers", async || {
-            let wanted = Wanted { on: path.to_string(), equals: Some("0".to_string()), ..Wanted::default() };
-            client.query(&wanted, Bytes::new(), 1, None, ANSWER).await.result.ok()
+            client.query(path).equals(0).limit(1).timeout(ANSWER).page().await.ok()
         })
         .await?;
     }
@@ -255,7 +253,7 @@ async fn ask(
             return Err(Failed::check(format!("the index is not built after {LONG:?}")));
         }
         let asked = Instant::now();
-        let (count, mistakes) = query(&mut client, path, shared, rng).await?;
+        let (count, mistakes) = query(&client, path, shared, rng).await?;
         queries.push(asked.elapsed().as_micros() as u64);
         (found, wrong) = (found + count, wrong + mistakes);
     }
@@ -282,31 +280,25 @@ async fn ask(
 async fn is_built(nodes: &[String]) -> Result<bool, Failed> {
     let mut is_built = true;
     for node in nodes {
-        let states = connect(node).await?.indexes(KEYSPACE, ANSWER).await?;
+        let states = connect(node).await?.admin().timeout(ANSWER).indexes(KEYSPACE).await?;
         is_built &= states.len() == 2 && states.iter().all(|state| state.partitions_to_build == 0);
     }
     Ok(is_built)
 }
 
 /// Queries one value. Returns the number of results, and the number of missing or extra documents.
-async fn query(
-    client: &mut Client<RealClusterWorld>,
-    path: &str,
-    shared: &Shared,
-    rng: &mut Rng,
-) -> Result<(u64, u64), Failed> {
+async fn query(client: &Client, path: &str, shared: &Shared, rng: &mut Rng) -> Result<(u64, u64), Failed> {
     let count = lock(&shared.documents).len() as u64;
     let values = if path == "owner" { (count / OF_OWNER).max(1) } else { shared.groups() };
     let value = rng.below(values);
     let matches =
         |number: u64, known: &Known| if path == "owner" { number % values == value } else { known.group == value };
     let before = lock(&shared.documents).clone();
-    let wanted = Wanted { on: path.to_string(), equals: Some(value.to_string()), ..Wanted::default() };
     let mut next = Some(Bytes::new());
     let mut found = vec![false; count as usize];
     while let Some(after) = next {
-        let page = client.query(&wanted, after, 1_000, None, PATIENCE).await.result?;
-        for (key, _) in page.documents {
+        let page = client.query(path).equals(value).after(after).timeout(PATIENCE).page().await?;
+        for Row { key, .. } in page.rows {
             let number = std::str::from_utf8(&key).ok().and_then(|key| key.trim_start_matches("key").parse().ok());
             let number: usize = number.ok_or_else(|| Failed::check("a query found a key that was never written"))?;
             found[number] = true;

@@ -48,9 +48,9 @@ pub(super) async fn put_each(
         let keys = keys.clone();
         let node = nodes[filler % nodes.len()].clone();
         tokio::spawn(async move {
-            let mut client = connect(&node).await?.in_keyspace(keyspace);
+            let client = connect(&node).await?.keyspace(keyspace);
             for number in keys.iter().skip(filler).step_by(CLIENTS as usize) {
-                client.put(key(*number), value_of(*number), Level::Quorum, PATIENCE).await.result?;
+                client.put(key(*number), value_of(*number)).level(Level::Quorum).timeout(PATIENCE).await?;
                 bar.inc(1);
             }
             Ok::<_, Failed>(())

@@ -128,9 +128,9 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
 
     let group = addresses[&NodeId(1)].clone();
     let change = async |command: Command| -> Result<(), Failed> {
-        Ok(connect(&group).await?.metadata(&Request::Change(command), PATIENCE).await.map(drop)?)
+        Ok(connect(&group).await?.admin().timeout(PATIENCE).metadata(Request::Change(command)).await.map(drop)?)
     };
-    let topology = async || Ok::<_, Failed>(connect(&group).await?.topology(ANSWER, false).await?);
+    let topology = async || Ok::<_, Failed>(connect(&group).await?.admin().timeout(ANSWER).topology(false).await?);
     let evenly = Command::Balance(Balance { evenly: true, is_paused: false });
     let mut copied = (0, 0);
     for (phase, joins, leaves) in
@@ -144,7 +144,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
         for node in joins.iter().map(|node| NodeId(*node)) {
             change(Command::AddNode { node, address: addresses[&node].clone() }).await?;
             wait_for("the new node to join", async || {
-                let members = self::members(&mut connect(&group).await.ok()?, ANSWER).await.ok()?;
+                let members = self::members(&connect(&group).await.ok()?, ANSWER).await.ok()?;
                 members.get(&node).filter(|member| member.disk != 0).map(drop)
             })
             .await?;
@@ -240,11 +240,11 @@ async fn count_missing(arguments: &Movement, shared: &Arc<Shared>, json: bool) -
         let shared = shared.clone();
         let bar = bar.clone();
         tokio::spawn(async move {
-            let mut client = connect(&shared.address(reader as usize)).await?;
+            let client = connect(&shared.address(reader as usize)).await?;
             let mut missing = 0;
             for number in (reader..keys).step_by(CLIENTS as usize) {
-                let read = client.get(key(number), Level::Quorum, PATIENCE).await.result?;
-                missing += u64::from(read.value.is_none());
+                let read = client.entry(key(number)).level(Level::Quorum).timeout(PATIENCE).await?;
+                missing += u64::from(read.values.is_empty());
                 bar.inc(1);
             }
             Ok::<_, Failed>(missing)
@@ -268,22 +268,22 @@ async fn write(client: u64, value_bytes: u64, seed: u64, shared: Arc<Shared>) ->
     let own = |number: u64| Bytes::from(format!("own{client:04}/{number:03}"));
     while !shared.is_over.load(Ordering::Acquire) {
         turn += 1;
-        let Ok(mut connection) = connect(&shared.address(turn)).await else { continue };
+        let Ok(connection) = connect(&shared.address(turn)).await else { continue };
         while !shared.is_over.load(Ordering::Acquire) {
             let started = Instant::now();
             let number = rng.below(100);
             let is_read = rng.chance(1, 2);
             let mut missing = 0;
             let succeeded = if is_read {
-                let read = connection.get(own(number), Level::Quorum, ANSWER).await.result;
-                let found = read.as_ref().ok().and_then(|read| read.value.as_deref()).and_then(counter);
+                let read = connection.entry(own(number)).level(Level::Quorum).timeout(ANSWER).await;
+                let found = read.as_ref().ok().and_then(|read| read.value()).and_then(|value| counter(value));
                 missing =
                     u64::from(read.is_ok() && found.unwrap_or(0) < acknowledged.get(&number).copied().unwrap_or(0));
                 read.is_ok()
             } else {
                 sent += 1;
-                let value = format!("{sent} {padding}").into();
-                let written = connection.put(own(number), value, Level::Quorum, ANSWER).await.result.is_ok();
+                let value = format!("{sent} {padding}");
+                let written = connection.put(own(number), value).level(Level::Quorum).timeout(ANSWER).await.is_ok();
                 if written {
                     acknowledged.insert(number, sent);
                 }
@@ -312,10 +312,10 @@ async fn write(client: u64, value_bytes: u64, seed: u64, shared: Arc<Shared>) ->
         let until = Instant::now() + PATIENCE;
         while found.is_none() && Instant::now() < until {
             turn += 1;
-            let Ok(mut connection) = connect(&shared.address(turn)).await else { continue };
-            found = connection.get(own(number), Level::Quorum, ANSWER).await.result.ok();
+            let Ok(connection) = connect(&shared.address(turn)).await else { continue };
+            found = connection.entry(own(number)).level(Level::Quorum).timeout(ANSWER).await.ok();
         }
-        let value = found.and_then(|read| read.value);
+        let value = found.and_then(|read| read.value().cloned());
         missing += u64::from(value.as_deref().and_then(counter).unwrap_or(0) < last);
     }
     missing

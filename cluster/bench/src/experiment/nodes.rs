@@ -118,8 +118,8 @@ pub(super) async fn wait_for<T>(what: &str, look: impl AsyncFnMut() -> Option<T>
 pub(super) async fn leader(addresses: &BTreeMap<NodeId, String>) -> Option<(NodeId, u64)> {
     let mut leaders = BTreeMap::new();
     for address in addresses.values() {
-        if let Ok(mut client) = connect(address).await
-            && let Ok(status) = status_of(&mut client, ANSWER).await
+        if let Ok(client) = connect(address).await
+            && let Ok(status) = status_of(&client, ANSWER).await
             && status.role == "leader"
         {
             leaders.insert(status.term, status.node);

@@ -112,17 +112,17 @@ async fn measure(folder: &Path, keyspaces: u64, keys: u64, json: bool) -> Result
     }
     // A leader that is killed would add an election to some rows only.
     let to_first = stormglass_node::metadata::Request::Transfer { to: NodeId(1) };
-    drop(connect(&asked.address).await?.metadata(&to_first, ANSWER).await);
+    drop(connect(&asked.address).await?.admin().timeout(ANSWER).metadata(to_first).await);
     nodes.kill(REBUILT);
     std::fs::remove_dir_all(folder.join(format!("data-{REBUILT}"))).map_err(failed)?;
     nodes.configure(REBUILT, folder, "memory_bytes: 4MiB\nmemtable_bytes: 1MiB\n")?;
     nodes.begin(REBUILT, folder)?;
 
     let started = Instant::now();
-    let mut client = connect(&asked.address).await?;
-    let mut until_disk_is = async |is_wanted: fn(u64, bool) -> bool| {
+    let client = connect(&asked.address).await?;
+    let until_disk_is = async |is_wanted: fn(u64, bool) -> bool| {
         let reached = wait_for(LONG, async || {
-            let placement = client.topology(ANSWER, true).await.ok()?.placement()?;
+            let placement = client.admin().timeout(ANSWER).topology(true).await.ok()?.placement()?;
             let disk = placement.disk(REBUILT).number;
             is_wanted(disk, placement.is_filling(REBUILT, disk)).then(|| started.elapsed().as_secs_f64())
         });
@@ -159,9 +159,9 @@ async fn fill_keyspaces(count: u64, asked: &Asked) -> Result<(), Failed> {
         let name = format!("keyspace-{number}");
         let keyspace = Keyspace { replication: 3, ..Keyspace::default() };
         commit(Command::CreateKeyspace { name: name.clone(), keyspace }, asked).await?;
-        client = client.in_keyspace(&name);
+        client = client.keyspace(&name);
         for key in (number * KEYS_PER_KEYSPACE..).take(KEYS_PER_KEYSPACE as usize).map(key) {
-            client.put(key, value.clone(), Level::All, PATIENCE).await.result?;
+            client.put(key, value.clone()).level(Level::All).timeout(PATIENCE).await?;
         }
     }
     Ok(())

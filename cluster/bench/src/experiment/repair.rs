@@ -105,7 +105,7 @@ pub(super) async fn run(arguments: &Repair, json: bool) -> Result<ExitCode, Fail
     }
     nodes.begin(NodeId(3), &workplace.path)?;
     wait_for("n3 after its restart", async || {
-        let status = status_of(&mut connect(&all[2]).await.ok()?, ANSWER).await.ok()?;
+        let status = status_of(&connect(&all[2]).await.ok()?, ANSWER).await.ok()?;
         status.leader.map(drop)
     })
     .await?;

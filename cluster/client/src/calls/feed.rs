@@ -8,7 +8,7 @@ use stormglass_world::any::BoxFuture;
 use super::Call;
 use super::options::options;
 use crate::client::Client;
-use crate::requester::{Event, Follower, Start};
+use crate::requester::{Event, Events, Follower, Start, Watch};
 use crate::stream::{Page, Stream};
 
 impl Client {
@@ -25,6 +25,12 @@ impl Client {
     /// ```
     pub fn watch(&self, start: Start) -> Feed {
         Feed { call: Call::new(self), follower: Follower::new(start) }
+    }
+
+    /// Reads one page of up to `limit` rows or changes at once, and advances `place`. After an error `place` is unchanged.
+    #[inline(never)]
+    pub fn read_feed<'a>(&'a self, place: &'a mut Watch, limit: usize) -> BoxFuture<'a, Result<Events, Error>> {
+        Box::pin(async move { self.requester().watch(place, limit, self.timeout).await })
     }
 }
 

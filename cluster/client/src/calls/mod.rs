@@ -2,6 +2,7 @@
 //!
 //! Each has only the options that apply to it. One that the keyspace or the cluster version lacks fails the call, which is then not applied.
 
+mod admin;
 mod batches;
 mod cells;
 mod feed;
@@ -19,6 +20,7 @@ use stormglass_api::WriteOptions;
 use stormglass_model::documents::DocumentError;
 use stormglass_protocol::outcome::{ConsistencyReport, Error, ErrorCode, Level};
 
+pub use self::admin::Admin;
 pub use self::batches::{GetBatch, WriteBatch};
 pub use self::cells::{Cells, WriteCells};
 pub use self::feed::Feed;

@@ -2,14 +2,16 @@
 //! The node applies them to the current value, so concurrent ones do not conflict.
 
 use bytes::Bytes;
+use stormglass_api::Returned;
 use stormglass_model::documents::{Decimal, DocumentError, Modification, Patch};
 use stormglass_model::versioning::Stamp;
 use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_world::any::BoxFuture;
 
 use super::options::{awaitable, options};
 use super::{Call, Detailed, copy};
 use crate::client::Client;
-use crate::requester::Patched;
+use crate::requester::{Patched, Versioned};
 
 impl Client {
     /// Changes a JSON document atomically. A patch that does not fit the document fails with `condition_failed`.
@@ -47,6 +49,18 @@ impl Client {
     pub fn increment_field(&self, key: impl AsRef<[u8]>, path: &str, by: impl Into<Decimal>) -> Update {
         let modification = Modification::Increment { path: path.to_string(), by: by.into() };
         Update { call: Call::new(self), key: copy(key), modification, version: None }
+    }
+
+    /// Has the proposer of a DynamoDB item evaluate an encoded change. Returns the value that was asked for, or the item if nothing was
+    /// written.
+    #[inline(never)]
+    pub fn change_item(
+        &self,
+        key: Bytes,
+        change: Bytes,
+        returned: Returned,
+    ) -> BoxFuture<'_, Result<Result<Option<Bytes>, Versioned>, Error>> {
+        Box::pin(async move { self.requester().change_item(key, (change, returned), self.timeout).await.result })
     }
 }
 

@@ -36,6 +36,11 @@ impl Client {
     pub fn delete(&self, key: impl AsRef<[u8]>) -> Delete {
         Delete { call: Call::new(self), write: Write::new(copy(key), None) }
     }
+
+    /// [Puts](Self::put) a value, or with `None` [deletes](Self::delete) the key. It copies neither.
+    pub fn write(&self, key: Bytes, value: Option<Bytes>) -> Put {
+        Put { call: Call::new(self), write: Write::new(key, value) }
+    }
 }
 
 /// A put, or without a value a delete.
@@ -50,6 +55,18 @@ pub(super) struct Write {
 impl Write {
     pub(super) fn new(key: Bytes, value: Option<Bytes>) -> Self {
         Self { key, value, conditions: Vec::new(), context: None }
+    }
+
+    /// Like [`Self::run`], but refuses a delete that would remove no sibling.
+    async fn run_checked(self, call: Call) -> Detailed<Written> {
+        if self.value.is_none()
+            && self.context.is_none()
+            && self.conditions.is_empty()
+            && let Err(error) = call.client.check_delete_without_context(call.timeout).await
+        {
+            return Detailed::new(Err(error), None);
+        }
+        self.run(call).await
     }
 
     pub(super) async fn run(self, call: Call) -> Detailed<Written> {
@@ -119,7 +136,7 @@ impl Put {
     }
 
     fn run(self) -> impl Future<Output = Detailed<Written>> {
-        self.write.run(self.call)
+        self.write.run_checked(self.call)
     }
 }
 
@@ -137,15 +154,8 @@ impl Delete {
     options!(level, timeout, idempotency);
     conditions!();
 
-    async fn run(self) -> Detailed<Written> {
-        let Self { call, write } = self;
-        if write.context.is_none()
-            && write.conditions.is_empty()
-            && let Err(error) = call.client.check_delete_without_context(call.timeout).await
-        {
-            return Detailed::new(Err(error), None);
-        }
-        write.run(call).await
+    fn run(self) -> impl Future<Output = Detailed<Written>> {
+        self.write.run_checked(self.call)
     }
 }
 

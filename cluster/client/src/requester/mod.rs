@@ -1,4 +1,5 @@
-//! Builds requests and reads their replies, for both public clients: one request in flight, and an explicit outcome for each.
+//! Builds requests and reads their replies: one request in flight, and an explicit outcome for each.
+//! Every call of a [`Client`](crate::Client) runs on one. The simulator and the load generators keep one for each session.
 //!
 //! ```text
 //!   request 41 ──▶ node        reply 41 ──▶ Ok | NotApplied | Unknown        timeout ──▶ Unknown
@@ -27,17 +28,18 @@ mod topology;
 mod transactions;
 
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use stormglass_api::{self as api, Encoding, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
-use stormglass_metadata::{Answer, command};
+use stormglass_metadata::{Answer, Keyspace, command};
 use stormglass_model::limits;
 use stormglass_model::versioning::{Expiry, Stamp};
 use stormglass_protocol::outcome::{Cause, Error, ErrorCode, Level, Reported};
 use stormglass_protocol::wire::{self, BackupState, HotState, RepairState};
 use stormglass_world::any::BoxFuture;
-use stormglass_world::{AnyClusterWorld, Clock, NodeId, World};
+use stormglass_world::{AnyClusterWorld, Clock, ClusterWorld, NodeId, World};
 
 pub use batch::{BatchPut, Written};
 pub use cells::{Cell, CellPage};
@@ -65,8 +67,17 @@ pub struct Versioned {
 
 /// A node in this process, which is reached without the network.
 pub trait LocalNode: Send + Sync {
-    /// Runs the request that has this number.
-    fn execute(&self, number: u64, request: api::Request, timeout_micros: u64) -> BoxFuture<'_, Reported<api::Reply>>;
+    /// The world that it runs in.
+    fn world(&self) -> &AnyClusterWorld;
+
+    /// Its name.
+    fn id(&self) -> NodeId;
+
+    /// The settings of a keyspace, if the node has learned of it.
+    fn keyspace(&self, name: &str) -> Option<Keyspace>;
+
+    /// Runs a request.
+    fn execute(&self, request: api::Request, timeout_micros: u64) -> BoxFuture<'_, Reported<api::Reply>>;
 }
 
 /// Sends one request at a time to a node, or through a pool.
@@ -74,7 +85,7 @@ pub struct Requester {
     world: AnyClusterWorld,
     node: NodeId,
     /// Set if the network is bypassed.
-    local: Option<Box<dyn LocalNode>>,
+    local: Option<Arc<dyn LocalNode>>,
     /// The pool that chooses the node, if any.
     pool: Option<Pool>,
     direct: Direct,
@@ -97,9 +108,9 @@ pub struct Requester {
 }
 
 impl Requester {
-    /// A client that sends its requests to `node`.
-    pub fn new(world: AnyClusterWorld, node: NodeId) -> Self {
-        Self::in_session(world, node, Some(Session::default()))
+    /// A requester that sends its requests to `node`. It receives all frames of the world's network.
+    pub fn new(world: impl ClusterWorld, node: NodeId) -> Self {
+        Self::in_session(AnyClusterWorld::new(world), node, Some(Session::default()))
     }
 
     fn in_session(world: AnyClusterWorld, node: NodeId, session: Option<Session>) -> Self {
@@ -121,9 +132,14 @@ impl Requester {
         }
     }
 
-    /// A requester of `node`, which runs in this process.
-    pub fn local(world: AnyClusterWorld, node: NodeId, local: Box<dyn LocalNode>) -> Self {
-        Self { local: Some(local), ..Self::new(world, node) }
+    /// A requester of a node that runs in this process.
+    pub fn local(node: Arc<dyn LocalNode>) -> Self {
+        Self::local_in(node, Some(Session::default()))
+    }
+
+    pub(crate) fn local_in(node: Arc<dyn LocalNode>, session: Option<Session>) -> Self {
+        let requester = Self::in_session(node.world().clone(), node.id(), session);
+        Self { local: Some(node), ..requester }
     }
 
     /// The world that it runs in.
@@ -175,6 +191,17 @@ impl Requester {
     /// Sends the next requests to `node`.
     pub fn ask_node(&mut self, node: NodeId) {
         self.node = node;
+    }
+
+    /// Writes a value without a causal context.
+    pub fn put(
+        &mut self,
+        key: Bytes,
+        value: Bytes,
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Reported<Stamp>> {
+        self.put_knowing(key, value, Bytes::new(), level, timeout)
     }
 
     /// Writes a value that replaces the siblings covered by `context`. Concurrent values remain as siblings.
@@ -332,7 +359,7 @@ impl Requester {
                 if let Some(pool) = &self.pool {
                     pool.execute(kind, request, timeout_micros, &mut asked).await
                 } else if let Some(node) = &self.local {
-                    node.execute(self.last_request, request, timeout_micros).await
+                    node.execute(request, timeout_micros).await
                 } else {
                     let request = request.encode(Encoding::Typed, timeout_micros);
                     self.direct.execute(&self.world, self.node, kind, &request).await

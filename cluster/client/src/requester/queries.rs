@@ -6,15 +6,12 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
 use stormglass_api::{IndexStatus, MigrationReport, MigrationReportRequest};
-use stormglass_model::documents::Refinement;
-use stormglass_model::limits::MAX_SCAN_ROWS;
-use stormglass_protocol::outcome::{Error, Level};
+use stormglass_protocol::outcome::Error;
 use stormglass_protocol::wire::{IndexState, MigrationState};
 use stormglass_world::any::BoxFuture;
 
-use super::{Requester, Search};
+use super::Requester;
 
 /// An index query. Values are JSON.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -30,27 +27,6 @@ pub struct Wanted {
 }
 
 impl Requester {
-    /// Counts the documents that a query finds and that meet the filters. It reads them all; `timeout` applies to each page.
-    #[inline(never)]
-    pub fn count<'a>(
-        &'a mut self,
-        (wanted, refinement): (&'a Wanted, &'a Refinement),
-        level: Option<Level>,
-        timeout: Duration,
-    ) -> BoxFuture<'a, Result<u64, Error>> {
-        Box::pin(async move {
-            let search = Search::index(wanted.clone());
-            let mut next = Some(Bytes::new());
-            let mut count = 0;
-            while let Some(after) = next {
-                let page = self.search_unversioned(&search, after, MAX_SCAN_ROWS, level, timeout).await.result?;
-                count += page.rows.iter().filter(|row| refinement.matches(&row.value)).count() as u64;
-                next = page.next;
-            }
-            Ok(count)
-        })
-    }
-
     /// Returns the node's progress on the keyspace's active migration, if there is one.
     #[inline(never)]
     pub fn migration<'a>(

@@ -18,6 +18,9 @@ const PREFIXES: [&str; 8] =
 impl Requester {
     /// The settings of this requester's keyspace; `None` if it does not exist.
     pub(crate) async fn keyspace_settings(&mut self, timeout: Duration) -> Result<Option<Keyspace>, Error> {
+        if let Some(known) = self.local.as_ref().and_then(|node| node.keyspace(&self.keyspace)) {
+            return Ok(Some(known));
+        }
         let name = format!("keyspace/{}", self.keyspace);
         // The node may not have learned of a new keyspace yet.
         for stale in [true, false] {

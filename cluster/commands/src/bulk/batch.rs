@@ -14,7 +14,7 @@ use serde_json::{Map, Value};
 use stormglass_client::{BatchPut, Condition, Error, Written};
 use stormglass_node::cells::Address;
 use stormglass_node::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
-use stormglass_node::outcome::{ErrorCode, Failure};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_server::admin::{Admin, Description};
 use stormglass_server::render::{add_bytes, batch_entry_text, batch_write_json, object_of_key};
 
@@ -22,7 +22,7 @@ use super::format::{InputArguments, Model, Reader, open_input};
 use super::keyspace::{KeyspaceArguments, WriteArguments};
 use super::progress::notice;
 use crate::arguments::Once;
-use crate::connection::{connect, connect_in, pinned};
+use crate::connection::{connect, connect_in};
 use crate::error::{Failed, query_failed};
 use crate::output::{print, say};
 use crate::values::{row_text, typed_key};
@@ -121,11 +121,10 @@ async fn get_keys(get: &GetBatch, json: bool) -> Result<ExitCode, Failed> {
             read if json => print(&batch_entry_text(key, read, get.json_values)),
             Ok(read) if read.values.is_empty() => print_text(key, "no value", b""),
             Ok(read) => read.values.iter().for_each(|value| print_text(key, "ok", value)),
-            Err(error) => print_text(key, "not read", failure_text(&error.clone().into()).as_bytes()),
+            Err(error) => print_text(key, "not read", failure_text(error).as_bytes()),
         }
     }
     let has_all = reads.iter().flatten().all(|read| !read.values.is_empty());
-    let reads: Vec<_> = reads.into_iter().map(|read| read.map_err(Failure::from)).collect();
     Ok(exit_code(&reads).unwrap_or(if has_all { ExitCode::SUCCESS } else { ExitCode::from(1) }))
 }
 
@@ -151,13 +150,12 @@ async fn delete_keys(delete: &DeleteBatch, json: bool) -> Result<ExitCode, Faile
     let items = delete.keys.iter().map(item).collect::<Result<Vec<_>, _>>()?;
     let mut admin = Admin::new(connect(&asked.address).await?, asked.timeout);
     admin.checked_keyspace(keyspace, Description::check_delete_without_context).await.map_err(query_failed)?;
-    let client = pinned(admin.into_client(), keyspace, asked.timeout);
+    let client = admin.into_client().keyspace(keyspace);
     let results = client.write_batch(items.clone()).level(*consistency).set_idempotency_key(delete.once.key()).await?;
     Ok(print_writes(&items, results, Model::Values, json))
 }
 
 fn print_writes(items: &[BatchPut], results: Vec<Result<Written, Error>>, model: Model, json: bool) -> ExitCode {
-    let results: Vec<_> = results.into_iter().map(|result| result.map_err(Failure::from)).collect();
     for (item, result) in items.iter().zip(&results) {
         let (name, fields) = describe(&item.key, model);
         match result {
@@ -167,7 +165,7 @@ fn print_writes(items: &[BatchPut], results: Vec<Result<Written, Error>>, model:
                 written.warnings.iter().for_each(|warning| say(&format!("stormglass: warning: {warning}")));
             }
             Err(failure) => {
-                let outcome = if failure.unknown { "unknown" } else { "not applied" };
+                let outcome = if failure.is_unknown() { "unknown" } else { "not applied" };
                 print_text(&name, outcome, failure_text(failure).as_bytes());
             }
         }
@@ -223,8 +221,8 @@ fn describe(key: &Bytes, model: Model) -> (Bytes, Map<String, Value>) {
     (address.to_string().into(), fields)
 }
 
-fn failure_text(failure: &Failure) -> String {
-    format!("{} [{}]", failure.message(), failure.code())
+fn failure_text(failure: &Error) -> String {
+    format!("{} [{}]", failure.message, failure.code)
 }
 
 fn print_text(key: &[u8], outcome: &str, detail: &[u8]) {
@@ -232,10 +230,11 @@ fn print_text(key: &[u8], outcome: &str, detail: &[u8]) {
 }
 
 /// The highest exit code of the items that failed.
-fn exit_code<T>(results: &[Result<T, Failure>]) -> Option<ExitCode> {
+fn exit_code<T>(results: &[Result<T, Error>]) -> Option<ExitCode> {
     let failures = results.iter().filter_map(|result| result.as_ref().err());
     let is_condition =
-        |failure: &Failure| matches!(failure.code(), ErrorCode::ConditionFailed | ErrorCode::UniqueViolation);
-    let worst = failures.max_by_key(|it| (it.unknown, !it.code().is_caller_error(), !is_condition(it)))?;
+        |failure: &Error| matches!(failure.code, ErrorCode::ConditionFailed | ErrorCode::UniqueViolation);
+    let worst =
+        failures.max_by_key(|error| (error.is_unknown(), !error.code.is_caller_error(), !is_condition(error)))?;
     Some(if is_condition(worst) { ExitCode::from(1) } else { Failed::from(worst.clone()).exit_code() })
 }

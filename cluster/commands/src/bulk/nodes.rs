@@ -10,12 +10,12 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use stormglass_client::Client;
 use stormglass_node::config::parse_duration;
-use stormglass_node::outcome::Failure;
+use stormglass_node::outcome::Error;
 use stormglass_node::world::NodeId;
 use stormglass_server::members::Roster;
 
 use super::keyspace::{Keyspace, KeyspaceArguments};
-use crate::connection::{NodeClient, connect, pinned};
+use crate::connection::connect;
 use crate::error::Failed;
 
 const PAUSE_LEAST: Duration = Duration::from_millis(10);
@@ -50,13 +50,13 @@ impl Nodes {
     ) -> Result<Arc<Self>, Failed> {
         let roster = match arguments.single_node || keyspace.is_local {
             true => None,
-            false => Roster::read(&mut connect(&target.asked.address).await?, target.asked.timeout).await.ok(),
+            false => Roster::read(&connect(&target.asked.address).await?, target.asked.timeout).await.ok(),
         };
         Ok(Arc::new(Self { target: target.clone(), retry_for: arguments.retry_for, roster }))
     }
 
     /// Connects to the first member from this position on that answers, or else to the node given on the command line.
-    async fn connect(&self, position: &mut usize) -> Result<NodeClient, Failed> {
+    async fn connect(&self, position: &mut usize) -> Result<Client, Failed> {
         if let Some(roster) = &self.roster {
             let members: Vec<NodeId> = roster.nodes().collect();
             for _ in &members {
@@ -93,7 +93,11 @@ impl Backoff {
 impl Connection {
     /// Connections with consecutive positions go to different nodes.
     pub(super) async fn open(nodes: Arc<Nodes>, mut position: usize) -> Result<Self, Failed> {
-        let client = pinned(nodes.connect(&mut position).await?, &nodes.target.keyspace, nodes.target.asked.timeout);
+        let client = nodes
+            .connect(&mut position)
+            .await?
+            .keyspace(&nodes.target.keyspace)
+            .with_timeout(nodes.target.asked.timeout);
         Ok(Self { client, nodes, position })
     }
 
@@ -101,14 +105,13 @@ impl Connection {
     pub(super) async fn recover(
         &mut self,
         backoff: &mut Backoff,
-        failure: Failure,
+        failure: Error,
         made_progress: bool,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), Error> {
         if made_progress {
             *backoff = Backoff::new();
         }
-        if failure.code().is_caller_error()
-            || (!made_progress && backoff.last_progress.elapsed() >= self.nodes.retry_for)
+        if failure.code.is_caller_error() || (!made_progress && backoff.last_progress.elapsed() >= self.nodes.retry_for)
         {
             return Err(failure);
         }

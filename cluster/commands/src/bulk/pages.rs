@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use stormglass_client::{BatchPut, Expiry, Row};
 use stormglass_node::cells::{Resume, Rows, Selection};
-use stormglass_node::outcome::Failure;
+use stormglass_node::outcome::Error;
 
 use super::format::Model;
 use super::nodes::{Backoff, Connection};
@@ -40,7 +40,7 @@ impl Pages {
         }
     }
 
-    async fn attempt(&self, from: Bytes) -> Result<Page, Failure> {
+    async fn attempt(&self, from: Bytes) -> Result<Page, Error> {
         let Connection { client, nodes, .. } = &self.connection;
         let level = nodes.target.consistency;
         match self.model {
@@ -60,7 +60,7 @@ impl Pages {
             }
             Model::Cells => {
                 let resume =
-                    Resume::of_bytes(&from).ok_or_else(|| Failure::bad_request("the checkpoint is malformed"))?;
+                    Resume::of_bytes(&from).ok_or_else(|| Error::invalid_request("the checkpoint is malformed"))?;
                 let selection = Selection::of(&Rows::Between(Bytes::new(), Bytes::new()), &[]).after(resume);
                 let page = client.cells(selection).level(level).page().await?;
                 let rows = page.cells.into_iter().map(|cell| BatchPut::cell(&cell.address, cell.value)).collect();

@@ -1,7 +1,7 @@
 //! Backup and offline restore of a whole cluster. All nodes use the same backup number.
 //!
 //! ```text
-//!   backup    connect to every member ─▶ `stormglass_node::client::back_up_cluster` ─▶ the result of each node, and the coverage
+//!   backup    connect to every member ─▶ `stormglass_node::backup::back_up_cluster` ─▶ the result of each node, and the coverage
 //!   restore   the configurations on this machine ─▶ the latest complete backup in all of their folders ─▶ their data directories
 //! ```
 
@@ -15,8 +15,9 @@ use engine::world::World;
 use engine::world::real::RealWorld;
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
+use stormglass_node::backup::ClusterBackup;
 use stormglass_node::backup::Manifest;
-use stormglass_node::client::{ClusterBackup, back_up_cluster};
+use stormglass_node::backup::back_up_cluster;
 use stormglass_node::config::{NodeConfig, ServeConfig};
 use stormglass_node::node::usual_backups_folder;
 use stormglass_node::outcome::ErrorCode;
@@ -34,9 +35,9 @@ use crate::storage::degraded;
 
 pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCode, Failed> {
     let BackupCluster { without, asked } = backup;
-    let mut client = connect_with(Grant::ClusterAdmin, asked).await?;
-    let metadata = client.topology(asked.timeout, true).await?;
-    if let Ok(Some(copy)) = stormglass_server::members::describe_copy(&mut client, asked.timeout).await {
+    let client = connect_with(Grant::ClusterAdmin, asked).await?;
+    let metadata = client.admin().timeout(asked.timeout).topology(true).await?;
+    if let Ok(Some(copy)) = stormglass_server::members::describe_copy(&client, asked.timeout).await {
         return Err(Failed::new(ErrorCode::NoCluster, format!("backup not started: {copy}")));
     }
     let members = metadata.members();
@@ -54,7 +55,7 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
                 ),
             )
         })?;
-        clients.insert(*node, client);
+        clients.insert(*node, client.requester());
     }
     if clients.is_empty() {
         return Err(Failed::usage("no nodes to back up; see `stormglass cluster status`"));
@@ -68,8 +69,8 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
     bar.finish_and_clear();
     let made = made.map_err(|failure| {
         Failed::new(
-            failure.code(),
-            format!("backup not started: {}; to exclude a node, use `--without NODE`", failure.message()),
+            failure.code,
+            format!("backup not started: {}; to exclude a node, use `--without NODE`", failure.message),
         )
     })?;
     if json {

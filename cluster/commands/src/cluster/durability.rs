@@ -14,7 +14,6 @@ use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
 use stormglass_node::wire::SPEAK_VERSION;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::{Roster, status_of};
 use tokio::time::Instant;
 
@@ -81,9 +80,9 @@ impl Ticker {
 pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     if admin(asked).await?.cluster_version().await? < CLUSTER_VERSION {
         // Each node is asked itself: the metadata may not know yet that one was downgraded.
-        let mut client = connect(&asked.address).await?;
-        let members = client.topology(asked.timeout, false).await?.members();
-        let roster = Roster::read(&mut client, asked.timeout).await?;
+        let client = connect(&asked.address).await?;
+        let members = client.admin().timeout(asked.timeout).topology(false).await?.members();
+        let roster = Roster::read(&client, asked.timeout).await?;
         for (node, member) in members {
             let not_joined = || {
                 let reason = format!(
@@ -95,11 +94,11 @@ pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Faile
             if member.address.is_empty() {
                 return Err(not_joined());
             }
-            let connected = roster.connect::<RealClusterWorld>(node, asked.timeout).await;
+            let connected = roster.connect(node, asked.timeout).await;
             let unreachable = |error| {
                 Failed::from(error).reworded(|why| format!("every member must be up, but {node} is not: {why}"))
             };
-            let speaks = status_of(&mut connected.map_err(unreachable)?, asked.timeout).await?.speaks;
+            let speaks = status_of(&connected.map_err(unreachable)?, asked.timeout).await?.speaks;
             if speaks.min(member.speaks) < SPEAK_VERSION {
                 return Err(not_joined());
             }
@@ -122,12 +121,12 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
     }
     let mut admin = admin(asked).await?;
     let entry = admin.commit(command::Command::SetReplication { keyspace: name.to_string(), replication }).await?;
-    let mut client = connect(&asked.address).await?;
+    let client = connect(&asked.address).await?;
     let mut ticker = Ticker::new();
     loop {
         match admin.has_replication(name, replication, entry).await {
             Ok(true) => return Ok(entry),
-            Ok(false) => ticker.tick(filling(&mut client, asked).await?).await,
+            Ok(false) => ticker.tick(filling(&client, asked).await?).await,
             Err(stormglass_server::Error::Refused(code, reason)) => return Err(Failed::negative(code, reason)),
             Err(error) => return Err(error.into()),
         }
@@ -144,26 +143,26 @@ pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Fail
             Feature::Handover.since()
         ));
     }
-    let mut client = connect(&asked.address).await?;
+    let client = connect(&asked.address).await?;
     let mut ticker = Ticker::new();
-    while let Some(placement) = client.topology(asked.timeout, false).await?.placement()
+    while let Some(placement) = client.admin().timeout(asked.timeout).topology(false).await?.placement()
         && placement.is_filling(node, placement.disk(node).number)
     {
         if ticker.changed_at.elapsed() > asked.timeout {
             say(&format!("{node} will serve once it has copied the surviving data; see `stormglass cluster status`"));
             break;
         }
-        ticker.tick(filling(&mut client, asked).await?).await;
+        ticker.tick(filling(&client, asked).await?).await;
     }
     Ok(entry)
 }
 
 /// Removes a drained node: after its hand-over if it is running, at once if it is down. Returns the Raft log index.
 pub(crate) async fn remove(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
-    let mut client = connect(&asked.address).await?;
+    let client = connect(&asked.address).await?;
     let mut ticker = Ticker::new();
     loop {
-        let placement = client.topology(asked.timeout, false).await?.placement();
+        let placement = client.admin().timeout(asked.timeout).topology(false).await?.placement();
         let drained = placement.filter(|placement| !placement.members().contains(&node));
         let pending = drained.and_then(|placement| placement.pending_sources().get(&node).map(BTreeSet::len));
         // The leader refuses while it hears from a pending source.
@@ -189,7 +188,8 @@ pub(crate) async fn unless_draining(failed: Failed, node: NodeId, asked: &Asked)
     if !matches!(failed.code(), ErrorCode::InvalidState | ErrorCode::Unavailable) || !failed.is_not_applied() {
         return failed;
     }
-    let topology = async { Ok::<_, Failed>(connect(&asked.address).await?.topology(asked.timeout, true).await?) };
+    let topology =
+        async { Ok::<_, Failed>(connect(&asked.address).await?.admin().timeout(asked.timeout).topology(true).await?) };
     let is_being_drained = |metadata: Metadata| {
         metadata.members().get(&node).is_some_and(|member| member.is_draining)
             && metadata.placement().is_some_and(|placement| placement.members().contains(&node))

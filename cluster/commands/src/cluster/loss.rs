@@ -13,7 +13,6 @@ use stormglass_node::outcome::ErrorCode;
 use stormglass_node::restore::describe_keyspace;
 use stormglass_node::ring::Placement;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::{Roster, status_of};
 
 use super::arguments::{AcceptLoss, Cluster, Drain, OfNode, Rebalance, Replace};
@@ -73,15 +72,15 @@ impl Exposure {
 }
 
 async fn topology(asked: &Asked) -> Result<Metadata, Failed> {
-    Ok(connect(&asked.address).await?.topology(asked.timeout, true).await?)
+    Ok(connect(&asked.address).await?.admin().timeout(asked.timeout).topology(true).await?)
 }
 
 /// The members that respond with the disk that the metadata names.
 async fn intact_members(metadata: &Metadata, asked: &Asked) -> Result<BTreeSet<NodeId>, Failed> {
-    let roster = Roster::read(&mut connect(&asked.address).await?, asked.timeout).await?;
+    let roster = Roster::read(&connect(&asked.address).await?, asked.timeout).await?;
     let mut intact = BTreeSet::new();
     for (node, member) in metadata.members() {
-        let asking = async { status_of(&mut roster.connect::<RealClusterWorld>(node, STATUS).await?, STATUS).await };
+        let asking = async { status_of(&roster.connect(node, STATUS).await?, STATUS).await };
         if matches!(tokio::time::timeout(2 * STATUS, asking).await, Ok(Ok(status)) if status.disk == member.disk) {
             intact.insert(node);
         }

@@ -9,7 +9,6 @@ use serde_json::json;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Answer, Change, Command, ExpectedSetting, Request};
 use stormglass_node::outcome::ErrorCode;
-use stormglass_node::world::real::RealClusterWorld;
 
 use crate::arguments::Asked;
 use crate::connection::{LOOK, change, connect};
@@ -90,14 +89,14 @@ pub(crate) async fn metadata(command: &Metadata, json: bool) -> Result<ExitCode,
             change(Command::Set { name: name.clone(), value: value.clone(), expected }, asked, json).await
         }
         Metadata::History(History { after, asked }) => {
-            let mut client = connect(&asked.address).await?;
-            history(&mut client, *after, false, asked, json).await.map(|_| ExitCode::SUCCESS)
+            let client = connect(&asked.address).await?;
+            history(&client, *after, false, asked, json).await.map(|_| ExitCode::SUCCESS)
         }
         Metadata::Watch(History { after, asked }) => {
-            let mut client = connect(&asked.address).await?;
+            let client = connect(&asked.address).await?;
             let mut after = *after;
             while !is_unread() {
-                after = history(&mut client, after, true, asked, json).await?;
+                after = history(&client, after, true, asked, json).await?;
                 tokio::time::sleep(LOOK).await;
             }
             Ok(ExitCode::SUCCESS)
@@ -107,13 +106,13 @@ pub(crate) async fn metadata(command: &Metadata, json: bool) -> Result<ExitCode,
 
 /// Prints metadata documents page by page and returns their count.
 pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Failed> {
-    let mut client = connect(&get.asked.address).await?;
+    let client = connect(&get.asked.address).await?;
     let mut after = String::new();
     let mut printed = 0;
     loop {
         let read = Request::Read { prefix: get.prefix.clone(), after, stale: get.stale };
         let Answer::Documents { applied, documents } =
-            client.metadata(&read, get.asked.timeout).await.map_err(not_read)?
+            client.admin().timeout(get.asked.timeout).metadata(read).await.map_err(not_read)?
         else {
             return Err(Failed::new(ErrorCode::Internal, "unexpected reply from the node"));
         };
@@ -135,17 +134,13 @@ pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Fa
 }
 
 /// Prints the changes after a Raft log index and returns the last index.
-async fn history(
-    client: &mut Client<RealClusterWorld>,
-    after: u64,
-    stale: bool,
-    asked: &Asked,
-    json: bool,
-) -> Result<u64, Failed> {
+async fn history(client: &Client, after: u64, stale: bool, asked: &Asked, json: bool) -> Result<u64, Failed> {
     let mut last = after;
     loop {
         let read = Request::Read { prefix: "change/".to_string(), after: format!("change/{last:016}"), stale };
-        let Answer::Documents { documents, .. } = client.metadata(&read, asked.timeout).await.map_err(not_read)? else {
+        let Answer::Documents { documents, .. } =
+            client.admin().timeout(asked.timeout).metadata(read).await.map_err(not_read)?
+        else {
             return Ok(last);
         };
         if documents.is_empty() {

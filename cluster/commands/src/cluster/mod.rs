@@ -28,9 +28,7 @@ use stormglass_node::client::Client;
 use stormglass_node::metadata::{Command, Founding, Member, Request};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
-use stormglass_server::members::Dial;
-use stormglass_server::members::{members, status_of};
+use stormglass_server::members::{dial, members, pinned, status_of};
 
 use self::arguments::{Add, Cluster, Drain, Init, Move, OfNode, Replication, Weigh, Zone};
 use self::status::status;
@@ -122,7 +120,7 @@ async fn found(init: &Init, json: bool) -> Result<ExitCode, Failed> {
 async fn warn_of_absent_members(init: &Init, json: bool) -> Result<(), Failed> {
     let founders: Vec<String> = init.members.iter().map(|(node, _)| node.to_string()).collect();
     for (node, address) in &init.members {
-        let facts = connect(address).await?.status(init.timeout).await?;
+        let facts = connect(address).await?.admin().timeout(init.timeout).status().await?;
         let listed =
             facts.iter().filter(|(name, _)| name == "configured_nodes").flat_map(|(_, nodes)| nodes.split(' '));
         let absent: Vec<&str> = listed.filter(|listed| !founders.iter().any(|founder| founder == listed)).collect();
@@ -142,8 +140,8 @@ async fn warn_of_absent_members(init: &Init, json: bool) -> Result<(), Failed> {
 pub async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
     let mut members = BTreeMap::new();
     for (node, address) in &init.members {
-        let mut client = connect(address).await?;
-        let status = status_of(&mut client, init.timeout).await?;
+        let client = connect(address).await?;
+        let status = status_of(&client, init.timeout).await?;
         if status.node != *node {
             return Err(Failed::usage(format!("{address} is {}, not {node}", status.node)));
         }
@@ -175,7 +173,12 @@ pub async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
     for (node, member) in &founding.members {
         let asked = async {
             Ok::<_, Failed>(
-                connect(&member.address).await?.metadata(&Request::Found(founding.clone()), init.timeout).await?,
+                connect(&member.address)
+                    .await?
+                    .admin()
+                    .timeout(init.timeout)
+                    .metadata(Request::Found(founding.clone()))
+                    .await?,
             )
         };
         match asked.await {
@@ -197,8 +200,8 @@ pub async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
         }
     }
     let address = founding.members.values().next().map(|member| member.address.clone()).expect("an init names members");
-    let mut client = connect(&address).await?;
-    let leader = wait_for(init.timeout, async || status_of(&mut client, STATUS).await.ok()?.leader).await;
+    let client = connect(&address).await?;
+    let leader = wait_for(init.timeout, async || status_of(&client, STATUS).await.ok()?.leader).await;
     let leader =
         leader.ok_or_else(|| Failed::environment("no leader was elected yet; see `stormglass cluster status`"))?;
     Ok((founding.cluster, leader))
@@ -206,13 +209,13 @@ pub async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
 
 async fn add(add: &Add, json: bool) -> Result<ExitCode, Failed> {
     let Add { member, listens, zone, unchecked, asked } = add;
-    let mut client = connect(&asked.address).await?;
+    let client = connect(&asked.address).await?;
     // For an existing member, the cluster reports the error.
-    if !members(&mut client, asked.timeout).await?.contains_key(member) {
-        check_newcomer(&mut client, *member, listens, *unchecked, asked).await?;
+    if !members(&client, asked.timeout).await?.contains_key(member) {
+        check_newcomer(&client, *member, listens, *unchecked, asked).await?;
     }
     let done = change(added(*member, listens, zone), asked, json).await?;
-    if !json && let Ok(own) = status_of(&mut client, STATUS).await {
+    if !json && let Ok(own) = status_of(&client, STATUS).await {
         say(&format!(
             "put `cluster: {:016x}` into every node's configuration,\nso that none starts a new cluster on an empty disk",
             own.cluster
@@ -230,7 +233,7 @@ pub fn added(node: NodeId, address: &str, zone: &str) -> Command {
 
 /// Fails unless the node to be added answers at `address`, runs a compatible build and belongs to no other cluster.
 pub(crate) async fn check_newcomer(
-    client: &mut Client<RealClusterWorld>,
+    client: &Client,
     node: NodeId,
     address: &str,
     is_unchecked: bool,
@@ -240,7 +243,7 @@ pub(crate) async fn check_newcomer(
         return Ok(());
     }
     let own_cluster = status_of(client, *timeout).await?.cluster;
-    let (world, found) = RealClusterWorld::dial(address).await.map_err(|error| {
+    let (world, found) = dial(address).await.map_err(|error| {
         if matches!(error, stormglass_server::Error::Refused(ErrorCode::Unavailable, _)) {
             return Failed::usage(format!(
                 "{node} knows no principals until it is a member: use an administrator certificate, or --unchecked"
@@ -262,8 +265,8 @@ pub(crate) async fn check_newcomer(
             ),
         )
     };
-    match status_of(&mut Client::new(world, found), *timeout).await {
-        Ok(status) if !client.topology(*timeout, true).await?.admits_build(status.speaks) => {
+    match status_of(&pinned(world, found), *timeout).await {
+        Ok(status) if !client.admin().timeout(*timeout).topology(true).await?.admits_build(status.speaks) => {
             Err(Failed::usage(format!("{node} runs a build that is too old for this cluster: nothing was changed")))
         }
         Ok(status) if status.cluster == 0 || status.cluster == own_cluster => Ok(()),
@@ -275,8 +278,8 @@ pub(crate) async fn check_newcomer(
 /// Fails if a move would replace the disk of a running member with an empty one.
 async fn refuse_empty_twin(node: NodeId, member: &Member, to: &str) -> Result<(), Failed> {
     let status_at = async |address: &str| {
-        let mut client = tokio::time::timeout(STATUS, connect(address)).await.ok()?.ok()?;
-        status_of(&mut client, STATUS).await.ok().filter(|status| status.node == node)
+        let client = tokio::time::timeout(STATUS, connect(address)).await.ok()?.ok()?;
+        status_of(&client, STATUS).await.ok().filter(|status| status.node == node)
     };
     let Member { address, disk, .. } = member;
     if status_at(address).await.is_some_and(|old| old.disk == *disk)
@@ -290,11 +293,11 @@ async fn refuse_empty_twin(node: NodeId, member: &Member, to: &str) -> Result<()
 
 /// Waits until the cluster has readmitted a node with its new disk.
 async fn readmit(node: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
-    let mut client = connect(&asked.address).await?;
-    let members = members(&mut client, asked.timeout).await?;
+    let client = connect(&asked.address).await?;
+    let members = members(&client, asked.timeout).await?;
     let member =
         members.get(&node).ok_or_else(|| Failed::new(ErrorCode::NotFound, format!("{node} is not a member")))?;
-    let new = status_of(&mut connect(&member.address).await?, asked.timeout).await?;
+    let new = status_of(&connect(&member.address).await?, asked.timeout).await?;
     let name = format!("placement-disk/{node}");
     let has_new_disk = document::<Value>(&name, asked).await?.is_some();
     if new.node != node || (new.disk == member.disk && !has_new_disk) || (new.disk != member.disk && new.cluster != 0) {
@@ -305,7 +308,7 @@ async fn readmit(node: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Fa
     }
     say("waiting for a majority to commit without the old disk");
     let is_back = wait_for(asked.timeout, async || {
-        let found = self::members(&mut client, asked.timeout).await.ok()?;
+        let found = self::members(&client, asked.timeout).await.ok()?;
         found.get(&node).filter(|found| found.disk == new.disk).map(|_| ())
     });
     is_back.await.ok_or_else(|| {
@@ -319,13 +322,13 @@ async fn readmit(node: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Fa
 }
 
 async fn transfer(to: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
-    let mut client = connect(&asked.address).await?;
+    let client = connect(&asked.address).await?;
     // Repeating the command succeeds.
-    if status_of(&mut client, asked.timeout).await?.leader != Some(to) {
-        client.metadata(&Request::Transfer { to }, asked.timeout).await?;
+    if status_of(&client, asked.timeout).await?.leader != Some(to) {
+        client.admin().timeout(asked.timeout).metadata(Request::Transfer { to }).await?;
     }
     let led = wait_for(asked.timeout, async || {
-        status_of(&mut client, STATUS).await.ok().filter(|status| status.leader == Some(to))
+        status_of(&client, STATUS).await.ok().filter(|status| status.leader == Some(to))
     });
     let status = led
         .await

@@ -34,9 +34,9 @@ pub(crate) struct OkToStop {
 
 pub(crate) async fn ok_to_stop(wanted: &OkToStop, json: bool) -> Result<ExitCode, Failed> {
     let OkToStop { member, ignore_keyspace, asked } = wanted;
-    let mut client = connect_with(Grant::Monitor, asked).await?;
+    let client = connect_with(Grant::Monitor, asked).await?;
     let connections = Connections::with_timeout(asked.timeout);
-    let verdict = diagnostics::ok_to_stop(&mut client, &connections, (*member, ignore_keyspace), asked.timeout).await;
+    let verdict = diagnostics::ok_to_stop(&client, &connections, (*member, ignore_keyspace), asked.timeout).await;
     let verdict = verdict.map_err(query_failed)?;
     if json {
         print(&json!(verdict).to_string());

@@ -18,7 +18,6 @@ use stormglass_node::client::Client;
 use stormglass_node::metadata::{Balance, Command, Metadata, Planned, Request, command};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::members;
 
 use super::arguments::{Rebalance, Replace};
@@ -40,11 +39,11 @@ const MEETING: Duration = Duration::from_secs(10);
 
 pub(crate) async fn rebalance(rebalance: &Rebalance, json: bool) -> Result<ExitCode, Failed> {
     let Rebalance { plan, pause, stop, detach, asked } = rebalance;
-    let mut client = connect(&asked.address).await?;
-    let metadata = client.topology(asked.timeout, false).await?;
+    let client = connect(&asked.address).await?;
+    let metadata = client.admin().timeout(asked.timeout).topology(false).await?;
     if *plan {
         let planned = metadata.planned(Balance { evenly: true, is_paused: false });
-        return show(&planned, &mut client, asked, json).await;
+        return show(&planned, &client, asked, json).await;
     }
     let before = metadata.balance();
     if *pause || *stop {
@@ -64,15 +63,15 @@ pub(crate) async fn rebalance(rebalance: &Rebalance, json: bool) -> Result<ExitC
     if *detach {
         return change(command, asked, json).await;
     }
-    client.metadata(&Request::Change(command), asked.timeout).await?;
-    follow(&mut client, asked, json).await
+    client.admin().timeout(asked.timeout).metadata(Request::Change(command)).await?;
+    follow(&client, asked, json).await
 }
 
 /// Replaces a node, up or down, with a new one that takes over its partitions.
 pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, Failed> {
     let Replace { old, new, listens, unchecked, asked } = replace;
-    let mut client = connect(&asked.address).await?;
-    let before = members(&mut client, asked.timeout).await?;
+    let client = connect(&asked.address).await?;
+    let before = members(&client, asked.timeout).await?;
     if !before.contains_key(old) {
         return Err(Failed::new(
             ErrorCode::NotFound,
@@ -81,7 +80,7 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     }
     // Repeating an interrupted command resumes it.
     if !before.contains_key(new) {
-        check_newcomer(&mut client, *new, listens, *unchecked, asked).await?;
+        check_newcomer(&client, *new, listens, *unchecked, asked).await?;
         // The new node joins the old node's zone.
         let add = match before[old].address == *listens {
             true => command::Command::AddReplacement { node: *new, of: *old },
@@ -89,26 +88,26 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
             false if !stormglass_node::ring::is_zone_name(&before[old].zone) => added(*new, listens, "").into(),
             false => added(*new, listens, &before[old].zone).into(),
         };
-        client.administer(command::Request::Change(add), asked.timeout).await?;
+        client.admin().timeout(asked.timeout).metadata(command::Request::Change(add)).await?;
         say(&format!("added {new}; waiting for it to join"));
         let is_met = wait_for(MEETING, async || {
-            members(&mut client, asked.timeout).await.ok()?.get(new).filter(|member| member.disk != 0).map(drop)
+            members(&client, asked.timeout).await.ok()?.get(new).filter(|member| member.disk != 0).map(drop)
         });
         is_met.await.ok_or_else(|| {
             Failed::environment(format!("{new} has not joined yet; check that it is running, then retry"))
         })?;
     }
     if !before[old].is_draining {
-        let owners = client.topology(asked.timeout, false).await?.plan().map(|plan| plan.nodes.clone());
+        let owners = client.admin().timeout(asked.timeout).topology(false).await?.plan().map(|plan| plan.nodes.clone());
         if before.contains_key(new) && owners.is_some_and(|owners| owners.contains(new)) {
             say(&format!("stormglass: {new} already holds data, so the cluster loses a node;"));
             say(&format!("to cancel, interrupt and run `stormglass cluster drain {old} --abort`"));
         }
-        client.metadata(&Request::Change(Command::DrainNode { node: *old }), asked.timeout).await?;
+        client.admin().timeout(asked.timeout).metadata(Request::Change(Command::DrainNode { node: *old })).await?;
     }
     let mut ticker = Ticker::new();
     loop {
-        let metadata = client.topology(asked.timeout, false).await?;
+        let metadata = client.admin().timeout(asked.timeout).topology(false).await?;
         let placement = metadata
             .placement()
             .ok_or_else(|| Failed::new(ErrorCode::NoCluster, "the node is not a member of a cluster yet"))?;
@@ -122,7 +121,7 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
             );
             return Err(Failed::negative(ErrorCode::InvalidState, reason));
         }
-        let filling = filling(&mut client, asked).await?;
+        let filling = filling(&client, asked).await?;
         let line = format!(
             "{old} holds {held} partitions{}",
             if filling.is_empty() { filling } else { format!("; {filling}") }
@@ -148,15 +147,15 @@ struct Holdings {
     bytes_per_second: f64,
 }
 
-async fn holdings(client: &mut Client<RealClusterWorld>, asked: &Asked) -> Result<Holdings, Failed> {
+async fn holdings(client: &Client, asked: &Asked) -> Result<Holdings, Failed> {
     let mut bytes = 0.0;
     let mut rows = 0.0;
     let mut held = 0.0;
     let mut slowest = 0.0;
     for member in members(client, asked.timeout).await?.values() {
-        let Ok(mut client) = connect(&member.address).await else { continue };
+        let Ok(client) = connect(&member.address).await else { continue };
         let facts: BTreeMap<String, String> =
-            client.status(asked.timeout).await.unwrap_or_default().into_iter().collect();
+            client.admin().timeout(asked.timeout).status().await.unwrap_or_default().into_iter().collect();
         let number = |name: &str| facts.get(name).and_then(|value| value.parse::<f64>().ok()).unwrap_or(0.0);
         bytes += number("data_bytes");
         rows += number("data_entries");
@@ -169,12 +168,7 @@ async fn holdings(client: &mut Client<RealClusterWorld>, asked: &Asked) -> Resul
     Ok(Holdings { bytes: bytes / held.max(1.0), rows: rows / held.max(1.0), bytes_per_second: slowest })
 }
 
-async fn show(
-    planned: &Planned,
-    client: &mut Client<RealClusterWorld>,
-    asked: &Asked,
-    json: bool,
-) -> Result<ExitCode, Failed> {
+async fn show(planned: &Planned, client: &Client, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let Holdings { bytes, rows, bytes_per_second } = holdings(client, asked).await?;
     let copied: usize = planned.nodes.values().map(|node| node.arrive).sum();
     // Nodes stream in parallel, so the one that receives the most determines the duration.
@@ -220,7 +214,7 @@ async fn show(
 }
 
 /// Shows progress until the rebalance finishes or is paused.
-async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
+async fn follow(client: &Client, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let is_shown = !json && std::io::stderr().is_terminal();
     let bar = if is_shown { ProgressBar::new(0) } else { ProgressBar::hidden() };
     bar.set_style(
@@ -231,10 +225,10 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
     let mut last_progress = Instant::now();
     let mut last_line = Instant::now();
     loop {
-        let mut metadata = client.topology(asked.timeout, false).await?;
+        let mut metadata = client.admin().timeout(asked.timeout).topology(false).await?;
         if !is_moving_data(&metadata) {
             // The placement is read before the balance, so it may lack the last step.
-            metadata = client.topology(asked.timeout, false).await?;
+            metadata = client.admin().timeout(asked.timeout).topology(false).await?;
         }
         let balance = metadata.balance();
         let planned = metadata.planned(Balance { evenly: true, is_paused: false });
@@ -286,21 +280,21 @@ fn is_moving_data(metadata: &Metadata) -> bool {
 
 /// Warns if data movement is paused, because a drain then makes no progress.
 pub(crate) async fn warn_if_paused(asked: &Asked) {
-    let Ok(mut client) = connect(&asked.address).await else { return };
-    if client.topology(asked.timeout, true).await.is_ok_and(|metadata| metadata.balance().is_paused) {
+    let Ok(client) = connect(&asked.address).await else { return };
+    if client.admin().timeout(asked.timeout).topology(true).await.is_ok_and(|metadata| metadata.balance().is_paused) {
         say("data movement is paused; resume it with `stormglass cluster rebalance`");
     }
 }
 
 /// One line with the progress of every node that is receiving partitions.
-pub(crate) async fn filling(client: &mut Client<RealClusterWorld>, asked: &Asked) -> Result<String, Failed> {
+pub(crate) async fn filling(client: &Client, asked: &Asked) -> Result<String, Failed> {
     let mut all = Vec::new();
     for (node, member) in members(client, asked.timeout).await? {
-        let Ok(mut client) = connect(&member.address).await else {
+        let Ok(client) = connect(&member.address).await else {
             all.push(format!("{node} is unreachable"));
             continue;
         };
-        let facts = client.status(asked.timeout).await.unwrap_or_default();
+        let facts = client.admin().timeout(asked.timeout).status().await.unwrap_or_default();
         if facts.iter().any(|(name, value)| name == "node" && *value != node.to_string()) {
             // Its replacement has the address.
             continue;

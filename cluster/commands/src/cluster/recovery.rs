@@ -7,7 +7,6 @@ use serde_json::json;
 use stormglass_node::metadata::command::{RejoinMode, Request};
 use stormglass_node::metadata::{Answer, Change, GroupStatus};
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::{Roster, status_of};
 
 use super::STATUS;
@@ -18,11 +17,11 @@ use crate::error::Failed;
 use crate::output::{counted, harmless, print, say, wrapped};
 
 pub(super) async fn recover(Recover { dry_run, asked }: &Recover, json: bool) -> Result<ExitCode, Failed> {
-    let mut client = connect_to_one(&asked.address).await?;
+    let client = connect_to_one(&asked.address).await?;
     if *dry_run {
-        client.administer(Request::CheckRecovery, asked.timeout).await?;
+        client.admin().timeout(asked.timeout).metadata(Request::CheckRecovery).await?;
     }
-    let before = status_of(&mut client, asked.timeout).await?;
+    let before = status_of(&client, asked.timeout).await?;
     let node = before.node;
     let (survivors, lost) = others(&before, asked).await;
     let names = |nodes: &[NodeId]| nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
@@ -36,8 +35,8 @@ pub(super) async fn recover(Recover { dry_run, asked }: &Recover, json: bool) ->
         print(&if json { facts.to_string() } else { wrapped(&text).join("\n") });
         return Ok(ExitCode::SUCCESS);
     }
-    client.administer(Request::Recover, asked.timeout).await?;
-    let cluster = format!("{:016x}", status_of(&mut client, asked.timeout).await?.cluster);
+    client.admin().timeout(asked.timeout).metadata(Request::Recover).await?;
+    let cluster = format!("{:016x}", status_of(&client, asked.timeout).await?.cluster);
     let text = format!("recovered the metadata on {node} as cluster {cluster}; see `stormglass cluster status`");
     print(&if json {
         json!({ "cluster": cluster, "node": node, "survivors": survivors, "lost": lost }).to_string()
@@ -55,10 +54,10 @@ pub(super) async fn recover(Recover { dry_run, asked }: &Recover, json: bool) ->
 
 /// The other members that respond with their metadata, and those that do not.
 async fn others(own: &GroupStatus, asked: &Asked) -> (Vec<NodeId>, Vec<NodeId>) {
-    let roster = async { Roster::read(&mut connect(&asked.address).await.ok()?, asked.timeout).await.ok() }.await;
+    let roster = async { Roster::read(&connect(&asked.address).await.ok()?, asked.timeout).await.ok() }.await;
     let has_survived = async |node| {
-        let mut client = roster.as_ref()?.connect::<RealClusterWorld>(node, STATUS).await.ok()?;
-        Some(status_of(&mut client, STATUS).await.ok()?.cluster == own.cluster)
+        let client = roster.as_ref()?.connect(node, STATUS).await.ok()?;
+        Some(status_of(&client, STATUS).await.ok()?.cluster == own.cluster)
     };
     let mut survivors = Vec::new();
     let mut lost = Vec::new();
@@ -71,9 +70,10 @@ async fn others(own: &GroupStatus, asked: &Asked) -> (Vec<NodeId>, Vec<NodeId>) 
 /// Returns once the node follows the recovered cluster's leader, because a restart before then would undo it.
 pub(super) async fn rejoin(rejoin: &Rejoin, json: bool) -> Result<ExitCode, Failed> {
     let Rejoin { cluster, dry_run, discard_changes, asked } = rejoin;
-    let mut client = connect_to_one(&asked.address).await?;
-    let was_member = status_of(&mut client, asked.timeout).await?.cluster == *cluster;
-    let mut ask = async |mode| client.administer(Request::Rejoin { cluster: *cluster, mode }, asked.timeout).await;
+    let client = connect_to_one(&asked.address).await?;
+    let was_member = status_of(&client, asked.timeout).await?.cluster == *cluster;
+    let ask =
+        async |mode| client.admin().timeout(asked.timeout).metadata(Request::Rejoin { cluster: *cluster, mode }).await;
     if *dry_run {
         print_changes(&changes_in(ask(RejoinMode::List).await?), json);
         return Ok(ExitCode::SUCCESS);
@@ -87,7 +87,7 @@ pub(super) async fn rejoin(rejoin: &Rejoin, json: bool) -> Result<ExitCode, Fail
     }
     // The node starts with an empty log. It applies the entries after the leader's snapshot only once that is durable.
     let joined = wait_for(asked.timeout, async || {
-        let own = status_of(&mut client, STATUS).await.ok()?;
+        let own = status_of(&client, STATUS).await.ok()?;
         (own.cluster == *cluster && own.last > 0 && own.applied == own.last).then_some(own.node)
     });
     let cluster = format!("{cluster:016x}");

@@ -73,8 +73,8 @@ struct RepairResults {
 pub(crate) async fn repair(repair: &Repair, json: bool) -> Result<ExitCode, Failed> {
     if let Some(RepairCommand::Status(status)) = &repair.command {
         connect_with(Grant::Monitor, &status.asked).await?;
-        let (mut nodes, away) = nodes(&status.asked).await?;
-        return Ok(show(&look(&mut nodes, away, &status.asked).await?, status.partitions, json));
+        let (nodes, away) = nodes(&status.asked).await?;
+        return Ok(show(&look(&nodes, away, &status.asked).await?, status.partitions, json));
     }
     Ok(show(&compare_now(&repair.asked, json).await?, false, json))
 }
@@ -102,23 +102,23 @@ pub async fn repair_now(asked: &Asked, json: bool) -> Result<Totals, Failed> {
 }
 
 async fn compare_now(asked: &Asked, json: bool) -> Result<RepairResults, Failed> {
-    let (mut nodes, away) = nodes(asked).await?;
+    let (nodes, away) = nodes(asked).await?;
     let mut awaited = BTreeMap::new();
-    for (node, client) in &mut nodes {
-        awaited.insert(*node, client.repair(true, asked.timeout).await?.begun);
+    for (node, client) in &nodes {
+        awaited.insert(*node, client.admin().timeout(asked.timeout).repair(true).await?.begun);
     }
     let bar = if json || !std::io::stderr().is_terminal() { ProgressBar::hidden() } else { ProgressBar::new(0) };
     let mut progress: BTreeMap<NodeId, (u32, u32)> = BTreeMap::new();
     while !awaited.is_empty() {
         tokio::time::sleep(LOOK).await;
         for (node, begun) in awaited.clone() {
-            let client = nodes.get_mut(&node).expect("the node was connected above");
-            match client.repair(false, asked.timeout).await {
+            let client = nodes.get(&node).expect("the node was connected above");
+            match client.admin().timeout(asked.timeout).repair(false).await {
                 // A node that restarted has reset its counters and lost the request.
                 Ok(state) if state.ended >= begun || state.begun < begun => drop(awaited.remove(&node)),
                 Ok(state) => drop(progress.insert(node, (state.done, state.partitions))),
                 Err(failure) => {
-                    say(&format!("{node}: {}; its repair result is unknown", failure.message()));
+                    say(&format!("{node}: {}; its repair result is unknown", failure.message));
                     awaited.remove(&node);
                 }
             }
@@ -127,13 +127,13 @@ async fn compare_now(asked: &Asked, json: bool) -> Result<RepairResults, Failed>
         bar.set_position(progress.values().map(|(done, _)| u64::from(*done)).sum());
     }
     bar.finish_and_clear();
-    look(&mut nodes, away, asked).await
+    look(&nodes, away, asked).await
 }
 
-async fn look(nodes: &mut Clients, mut away: Vec<NodeId>, asked: &Asked) -> Result<RepairResults, Failed> {
+async fn look(nodes: &Clients, mut away: Vec<NodeId>, asked: &Asked) -> Result<RepairResults, Failed> {
     let mut passes: BTreeMap<(String, u32), (NodeId, RepairPass)> = BTreeMap::new();
-    for (node, client) in nodes.iter_mut() {
-        let Ok(state) = client.repair(false, asked.timeout).await else {
+    for (node, client) in nodes {
+        let Ok(state) = client.admin().timeout(asked.timeout).repair(false).await else {
             away.push(*node);
             continue;
         };
@@ -144,7 +144,7 @@ async fn look(nodes: &mut Clients, mut away: Vec<NodeId>, asked: &Asked) -> Resu
             }
         }
     }
-    let metadata = connect(&asked.address).await?.topology(asked.timeout, true).await?;
+    let metadata = connect(&asked.address).await?.admin().timeout(asked.timeout).topology(true).await?;
     let partitions = metadata.placement().map_or(0, |placement| placement.partitions() as usize);
     // Clients cannot list the internal keyspaces of transactions, feeds and unique indexes.
     let internal = BTreeSet::from_iter(passes.keys().map(|(name, _)| name).filter(|name| name.starts_with('/')));

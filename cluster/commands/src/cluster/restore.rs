@@ -12,10 +12,9 @@ use std::time::{Duration, Instant};
 use clap::{Args, ValueEnum};
 use engine::world::World;
 use serde_json::json;
-use stormglass_node::client::Client;
+use stormglass_node::client::requester::Requester;
 use stormglass_node::config::parse_duration;
-use stormglass_node::coordinator::{Failure, FailureKind};
-use stormglass_node::outcome::ErrorCode;
+use stormglass_node::outcome::{Error, ErrorCode};
 use stormglass_node::restore::{Event, Existing, Options, Progress, RestoreError, Source, describe_keyspace};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -26,7 +25,6 @@ use crate::arguments::Asked;
 use crate::boxed::boxed;
 use crate::bucket::as_url;
 use crate::connection::admin;
-use crate::connection::connect;
 use crate::connection::dial;
 use crate::error::{Failed, checked};
 use crate::output::{counted, print, say};
@@ -136,9 +134,10 @@ async fn from_folder(arguments: &RestoreCluster, json: bool) -> Result<ExitCode,
         Source::find(world.disk(), backups, arguments.backup, arguments.allow_incomplete).await.map_err(failed)?;
     let folders = std::fs::read_dir(backups).into_iter().flatten().flatten().map(|entry| entry.path());
     degraded::check_choice(folders, source.number(), arguments.backup).await?;
-    let mut clients = vec![Client::new(world.clone(), node)];
+    let mut clients = vec![Requester::new(world.clone(), node)];
     for _ in 1..online.concurrency {
-        clients.push(connect(address).await?);
+        let (world, node) = dial(address).await?;
+        clients.push(Requester::new(world, node));
     }
     let parent = online.scratch.clone().unwrap_or_else(std::env::temp_dir);
     let scratch = Scratch::claim(&parent, source.id()).map_err(|error| {
@@ -149,7 +148,7 @@ async fn from_folder(arguments: &RestoreCluster, json: bool) -> Result<ExitCode,
     let asked = Asked { address: address.clone(), timeout: options.timeout };
     let release = async |name: &str| {
         let released = async { Ok::<_, Failed>(admin(&asked).await?.release_name(name).await?) }.await;
-        released.map_err(|failed| Failure::not_applied(FailureKind::Refused, failed.message()).with_code(failed.code()))
+        released.map_err(|failed| Error::not_applied(failed.code(), failed.message()))
     };
     let restoring =
         stormglass_node::restore::restore(&world, &source, &scratch.path, clients, &options, release, report);
@@ -185,7 +184,7 @@ fn failed(error: RestoreError) -> Failed {
     match error {
         RestoreError::Refused(reason) => Failed::usage(reason),
         RestoreError::Storage(error) => checked(error),
-        RestoreError::Cluster(failure) => stopped(failure.code(), failure.message()),
+        RestoreError::Cluster(failure) => stopped(failure.code, &failure.message),
         RestoreError::Incomplete { .. } => Failed::negative(
             ErrorCode::InvalidState,
             format!("{error}; choose another with `--backup`, or accept the loss with `--allow-incomplete`"),

@@ -9,7 +9,6 @@ use serde::Serialize;
 use serde_json::json;
 use stormglass_node::metadata::{GroupStatus, Member, PeerIdentity};
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::{Roster, describe_copy, members, status_of};
 
 use super::STATUS;
@@ -39,11 +38,11 @@ impl Survey {
         let mut facts = BTreeMap::new();
         let mut clients = BTreeMap::new();
         for node in nodes {
-            let Ok(mut client) = roster.connect::<RealClusterWorld>(node, STATUS).await else { continue };
-            let Ok(status) = status_of(&mut client, STATUS).await else { continue };
-            let reported = match client.health(PROBE).await {
+            let Ok(client) = roster.connect(node, STATUS).await else { continue };
+            let Ok(status) = status_of(&client, STATUS).await else { continue };
+            let reported = match client.admin().timeout(PROBE).health().await {
                 Ok(reported) => reported,
-                Err(_) => client.status(STATUS).await.unwrap_or_default(),
+                Err(_) => client.admin().timeout(STATUS).status().await.unwrap_or_default(),
             };
             all.insert(node, status);
             facts.insert(node, Facts::from_iter(reported));
@@ -92,15 +91,15 @@ impl State {
 }
 
 pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
-    let mut client = connect(&asked.address).await?;
-    let own = status_of(&mut client, asked.timeout).await.map_err(query_failed)?;
-    let members = members(&mut client, asked.timeout).await.map_err(query_failed)?;
-    describe_copy(&mut client, asked.timeout)
+    let client = connect(&asked.address).await?;
+    let own = status_of(&client, asked.timeout).await.map_err(query_failed)?;
+    let members = members(&client, asked.timeout).await.map_err(query_failed)?;
+    describe_copy(&client, asked.timeout)
         .await
         .map_err(query_failed)?
         .iter()
         .for_each(|copy| say(&format!("stormglass: {copy}")));
-    let roster = Roster::read(&mut client, asked.timeout).await.map_err(query_failed)?;
+    let roster = Roster::read(&client, asked.timeout).await.map_err(query_failed)?;
     let Survey { all, facts, committed } = Survey::take(&roster, members.keys().copied(), &own).await;
     let fact_of_all = |name: &str| -> BTreeMap<NodeId, &String> {
         facts.iter().filter_map(|(node, facts)| Some((*node, facts.get(name)?))).collect()
@@ -109,7 +108,7 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
     let corruption = fact_of_all("corruption");
     let leads = |status: &&GroupStatus| status.role == "leader" && status.cluster == own.cluster;
     let leader = all.values().filter(leads).max_by_key(|status| status.term).cloned();
-    let topology = client.topology(asked.timeout, true).await.unwrap_or_default();
+    let topology = client.admin().timeout(asked.timeout).topology(true).await.unwrap_or_default();
     let transitions = Transitions::of(&topology);
     let seen = leader.as_ref().unwrap_or(&own);
     let is_moving = topology.placement().is_some_and(|placement| placement.is_moving());

@@ -29,7 +29,7 @@ pub(crate) async fn get(get: &Get, json: bool) -> Result<ExitCode, Failed> {
     show_report(&completed, target, json);
     let read = completed.result.map_err(not_read)?;
     if json {
-        let fields = with_expiry(read_fields(&key, &read.clone().into(), completed.report.as_ref()), read.expires);
+        let fields = with_expiry(read_fields(&key, &read, completed.report.as_ref()), read.expires);
         print(&fields_json(fields, get.json_values));
         return Ok(if read.values.is_empty() { ExitCode::from(1) } else { ExitCode::SUCCESS });
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use clap::Args;
 use stormglass_client::calls::Feed;
 use stormglass_client::{Cursor, Error, ErrorCode, Event, Start};
-use stormglass_server::follow;
+use stormglass_server::parse::feed_start;
 use stormglass_server::render::event_json;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::Instant;
@@ -37,7 +37,7 @@ pub(crate) struct Watch {
     #[arg(long, value_name = "NAME")]
     keyspace: String,
     /// Where to begin without a cursor: now, oldest, or rows, which prints every row and then follows without a gap.
-    #[arg(long, value_name = "WHERE", default_value = "now", value_parser = follow::start)]
+    #[arg(long, value_name = "WHERE", default_value = "now", value_parser = feed_start)]
     start: Start,
     /// Continue after this cursor.
     #[arg(long, value_name = "CURSOR", conflicts_with_all = ["start", "cursor_file"])]

@@ -63,12 +63,9 @@ pub(crate) async fn health(asked: &Health, json: bool) -> Result<ExitCode, Faile
 
 /// A timeout gives exit code 3, not 4, because the request changes nothing.
 async fn ask(asked: &Health) -> Result<Answer, Failed> {
-    let mut client = connect_to_one(&asked.node).await?;
-    let facts = client.health(asked.timeout).await.map_err(|failure| {
-        Failed::new(
-            failure.code(),
-            format!("cannot get the health of the node at {}: {}", asked.node, failure.message()),
-        )
+    let client = connect_to_one(&asked.node).await?;
+    let facts = client.admin().timeout(asked.timeout).health().await.map_err(|failure| {
+        Failed::new(failure.code, format!("cannot get the health of the node at {}: {}", asked.node, failure.message))
     })?;
     Ok(Answer { facts })
 }

@@ -110,12 +110,12 @@ fn highest<K: Clone + Ord>(rates: &BTreeMap<K, Rate>) -> Vec<(K, Rate)> {
 
 pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
     let asked = &hot.asked;
-    let mut client = connect_with(Grant::Monitor, asked).await?;
+    let client = connect_with(Grant::Monitor, asked).await?;
     let mut seen = HotCounts::default();
     let mut away = Vec::new();
-    for (node, member) in members(&mut client, asked.timeout).await? {
+    for (node, member) in members(&client, asked.timeout).await? {
         let state = match connect(&member.address).await {
-            Ok(mut client) => client.hot(asked.timeout).await.ok(),
+            Ok(client) => client.admin().timeout(asked.timeout).hot().await.ok(),
             Err(_) => None,
         };
         match state {
@@ -123,7 +123,7 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
             None => away.push(node),
         }
     }
-    let placement = client.topology(asked.timeout, true).await?.placement();
+    let placement = client.admin().timeout(asked.timeout).topology(true).await?.placement();
     let placement =
         placement.ok_or_else(|| Failed::new(ErrorCode::NoCluster, "the node is not a member of a cluster yet"))?;
     let replicas = |partition: u32| {

@@ -13,7 +13,6 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use bytes::Bytes;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use stormglass_node::coordinator::{Level, Said};
@@ -136,8 +135,8 @@ pub(crate) async fn explain(explain: &Explain, json: bool) -> Result<ExitCode, F
 /// Each replica's response for a key, in preference order; `None` if no replica is reachable. Like any read, this triggers read repair.
 async fn held(addresses: &BTreeMap<NodeId, String>, replicas: &[NodeId], key: &[u8]) -> Option<Vec<(NodeId, Said)>> {
     for address in replicas.iter().filter_map(|node| addresses.get(node)) {
-        let Ok(mut client) = connect(address).await else { continue };
-        let read = client.get(Bytes::copy_from_slice(key), Level::All, TIMEOUT).await;
+        let Ok(client) = connect(address).await else { continue };
+        let read = client.entry(key).level(Level::All).timeout(TIMEOUT).detailed().await;
         let Some(mut report) = read.report else { continue };
         let said = |node: &NodeId| (*node, report.answers.remove(node).map_or(Said::Nothing, |answer| answer.said));
         return Some(replicas.iter().map(said).collect());
@@ -194,10 +193,10 @@ async fn ring(explain: &Explain) -> Result<Topology, Failed> {
 
 /// The ring of the cluster that a node belongs to.
 async fn ring_of(address: &str) -> Result<Topology, Failed> {
-    let mut client = connect(address).await?;
-    let facts: BTreeMap<String, String> = client.status(TIMEOUT).await?.into_iter().collect();
+    let client = connect(address).await?;
+    let facts: BTreeMap<String, String> = client.admin().timeout(TIMEOUT).status().await?.into_iter().collect();
     // Partitions move, so only the metadata has the current placement. A cluster with fixed members has no metadata group.
-    let told = client.topology(TIMEOUT, true).await.ok().and_then(|metadata| metadata.placement());
+    let told = client.admin().timeout(TIMEOUT).topology(true).await.ok().and_then(|metadata| metadata.placement());
     let placement = told.or_else(|| placement(&facts)).ok_or_else(|| {
         Failed::new(
             ErrorCode::UpgradeRequired,
@@ -212,7 +211,7 @@ async fn ring_of(address: &str) -> Result<Topology, Failed> {
         return Err(Failed::new(ErrorCode::NoCluster, reason));
     }
     // In a cluster with fixed members only the configuration knows the addresses.
-    let members = members(&mut client, TIMEOUT).await.unwrap_or_default();
+    let members = members(&client, TIMEOUT).await.unwrap_or_default();
     Ok(Topology { placement, addresses: members.into_iter().map(|(node, member)| (node, member.address)).collect() })
 }
 

@@ -10,7 +10,6 @@ use std::process::ExitCode;
 use clap::Args;
 use serde_json::{Value, json};
 use stormglass_node::system::SYSTEM_TABLES;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::diagnostics::{Ask, Connections};
 use stormglass_server::render::with_node;
 
@@ -87,11 +86,11 @@ pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Fail
     let key = wanted.key.as_deref().map(|key| typed_key(key, false)).transpose()?.unwrap_or_default();
     let address = &wanted.asked.address;
     let client = if wanted.all { connect(address).await } else { connect_to_one(address).await };
-    let mut client = client?.in_keyspace(&wanted.keyspace);
+    let client = client?.keyspace(&wanted.keyspace);
     let mut rows = Vec::new();
     if wanted.all {
-        let connections = Connections::<RealClusterWorld>::with_timeout(wanted.asked.timeout);
-        let nodes = connections.roster(&mut client, &Default::default()).await;
+        let connections = Connections::with_timeout(wanted.asked.timeout);
+        let nodes = connections.roster(&client, &Default::default()).await;
         let ask = Ask::new(table, key, &wanted.keyspace);
         for (node, answer) in connections.rows_of_all(&nodes, &ask).await {
             match answer {
@@ -100,7 +99,7 @@ pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Fail
             }
         }
     } else {
-        rows = client.system_table(table, key, wanted.asked.timeout).await.map_err(not_read)?;
+        rows = client.admin().timeout(wanted.asked.timeout).system_table(table, key).await.map_err(not_read)?;
     }
     match json {
         true => print(&Value::Array(rows).to_string()),

@@ -41,11 +41,11 @@ pub(crate) struct Top {
 }
 
 pub(crate) async fn top(wanted: &Top, json: bool) -> Result<ExitCode, Failed> {
-    let mut client = connect_with(Grant::Monitor, &wanted.asked).await?;
+    let client = connect_with(Grant::Monitor, &wanted.asked).await?;
     let connections = Connections::with_timeout(wanted.asked.timeout);
     let once = wanted.once || json || !std::io::stdout().is_terminal();
     loop {
-        let seen = look(&mut client, &Default::default(), &connections).await;
+        let seen = look(&client, &Default::default(), &connections).await;
         if json {
             print(&seen.to_string());
         } else {

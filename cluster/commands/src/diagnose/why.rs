@@ -49,10 +49,10 @@ pub(crate) struct Why {
 
 pub(crate) async fn why(wanted: &Why, json: bool) -> Result<ExitCode, Failed> {
     let key = typed_key(&wanted.key, wanted.key_base64)?;
-    let mut client = connect(&wanted.node).await?.in_keyspace(&wanted.keyspace).without_session();
+    let client = connect(&wanted.node).await?.keyspace(&wanted.keyspace);
     let connections = Connections::with_timeout(wanted.timeout);
     let asked = (key, wanted.keyspace.clone(), wanted.consistency, wanted.timeout);
-    let answer = explain(&mut client, asked, &BTreeMap::new(), &connections).await.map_err(query_failed)?;
+    let answer = explain(&client, asked, &BTreeMap::new(), &connections).await.map_err(query_failed)?;
     match json {
         true => print(&answer.to_string()),
         false => text(&answer).iter().for_each(|line| print(line)),

@@ -10,13 +10,13 @@ use bytes::Bytes;
 use serde_json::json;
 use stormglass_node::Feature;
 use stormglass_node::cells::{Rows, Selection};
-use stormglass_node::limits::MAX_SCAN_ROWS;
+use stormglass_node::client::Client;
 use stormglass_node::metadata::{Command, Kind, TableDefinition};
 use stormglass_node::outcome::{ErrorCode, Level};
 
 use super::arguments::Discard;
 use crate::arguments::Asked;
-use crate::connection::{NodeClient, admin, change, document, print_entry};
+use crate::connection::{admin, change, document, print_entry};
 use crate::error::Failed;
 use crate::output::{print, say, wrapped};
 
@@ -37,19 +37,19 @@ impl Contents {
     async fn read(name: &str, asked: &Asked) -> Result<Self, Failed> {
         let mut admin = admin(asked).await?;
         let is_wide = matches!(admin.keyspace(name).await?.kind, Kind::Wide(_));
-        let mut client = admin.into_client().in_keyspace(name);
+        let client = admin.into_client().keyspace(name);
         let mut contents = Self { is_wide, ..Self::default() };
-        let counted = tokio::time::timeout(asked.timeout, contents.count(&mut client, asked.timeout)).await;
+        let counted = tokio::time::timeout(asked.timeout, contents.count(&client, asked.timeout)).await;
         contents.is_exact = counted.is_ok_and(|counted| counted.is_some());
         Ok(contents)
     }
 
     /// `None` if a read fails.
-    async fn count(&mut self, client: &mut NodeClient, timeout: Duration) -> Option<()> {
+    async fn count(&mut self, client: &Client, timeout: Duration) -> Option<()> {
         if self.is_wide {
             let mut selection = Selection::of(&Rows::Between(Bytes::new(), Bytes::new()), &[]);
             loop {
-                let page = client.cells(&selection, Level::Quorum, timeout).await.result.ok()?;
+                let page = client.cells(selection.clone()).level(Level::Quorum).timeout(timeout).page().await.ok()?;
                 self.rows += page.cells.len();
                 let Some(next) = page.next else { return Some(()) };
                 selection = selection.after(next);
@@ -57,7 +57,7 @@ impl Contents {
         }
         let mut next = Some(Bytes::new());
         while let Some(from) = next {
-            let page = client.scan(from, Bytes::new(), MAX_SCAN_ROWS, Level::Quorum, timeout).await.result.ok()?;
+            let page = client.scan().after(from).level(Level::Quorum).timeout(timeout).page().await.ok()?;
             self.rows += page.rows.len();
             next = page.next;
         }

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use serde_json::{Value, json};
+use stormglass_node::client::Row;
 use stormglass_node::documents::{Conversion, Reshape};
 use stormglass_node::metadata::{Conflict, Keyspace, Kind};
 use stormglass_node::outcome::ErrorCode;
@@ -31,9 +32,9 @@ pub(super) async fn dry_run(
     json: bool,
 ) -> Result<ExitCode, Failed> {
     require_migratable(keyspace, asked).await?;
-    let mut client = connect(&asked.address).await?.in_keyspace(keyspace);
+    let client = connect(&asked.address).await?.keyspace(keyspace);
     let conversion = Conversion::new(changes);
-    if let Some(open) = client.migration(keyspace, asked.timeout).await.map_err(not_read)? {
+    if let Some(open) = client.admin().timeout(asked.timeout).migration(keyspace).await.map_err(not_read)? {
         return Err(Failed::new(ErrorCode::InvalidState, format!("migration {} is open; close it first", open.number)));
     }
     let mut seen = 0;
@@ -42,8 +43,8 @@ pub(super) async fn dry_run(
     let mut next = Some(Bytes::new());
     let mut shown = Instant::now();
     while let Some(from) = next {
-        let page = client.scan(from, Bytes::new(), PAGE, None, asked.timeout).await.result.map_err(not_read)?;
-        for (key, before) in &page.rows {
+        let page = client.scan().after(from).page_size(PAGE).timeout(asked.timeout).page().await.map_err(not_read)?;
+        for Row { key, value: before, .. } in &page.rows {
             seen += 1;
             match conversion.apply(before) {
                 Ok(None) => {}

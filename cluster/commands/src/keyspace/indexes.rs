@@ -13,7 +13,7 @@ use clap::{Args, Subcommand};
 use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
 use stormglass_node::Feature;
-use stormglass_node::client::BuildProgress;
+use stormglass_node::client::{BuildProgress, Client};
 use stormglass_node::documents::IndexDefinition;
 use stormglass_node::metadata::Command;
 use stormglass_node::outcome::ErrorCode;
@@ -179,8 +179,8 @@ fn duplicates(progress: &BuildProgress) -> String {
     format!("{count} the value of another{}", String::from_iter(pairs))
 }
 
-async fn indexes_of(client: &mut crate::connection::NodeClient, of: &OfIndex) -> Result<Vec<IndexState>, Failed> {
-    client.indexes(&of.keyspace, of.asked.timeout).await.map_err(not_read)
+async fn indexes_of(client: &Client, of: &OfIndex) -> Result<Vec<IndexState>, Failed> {
+    client.admin().timeout(of.asked.timeout).indexes(&of.keyspace).await.map_err(not_read)
 }
 
 async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {

@@ -121,7 +121,12 @@ async fn state(Named { name, asked }: &Named) -> Result<Option<(MigrationState, 
 
 async fn show(named: &Named, json: bool) -> Result<ExitCode, Failed> {
     let Some((state, report)) = state(named).await? else {
-        let report = connect(&named.asked.address).await?.migration_report(&named.name, named.asked.timeout).await;
+        let report = connect(&named.asked.address)
+            .await?
+            .admin()
+            .timeout(named.asked.timeout)
+            .migration_report(&named.name)
+            .await;
         let version = report.map(|report| format!("; its schema version is {}", report.schema_version));
         say(&format!("keyspace `{}` has no open migration{}", named.name, version.unwrap_or_default()));
         return Ok(ExitCode::SUCCESS);

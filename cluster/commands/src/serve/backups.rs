@@ -10,7 +10,7 @@ use stormglass_node::config::{ServeConfig, parse_duration};
 use stormglass_node::node::Node;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
-use stormglass_server::members::Dial as _;
+use stormglass_server::members;
 use stormglass_world::any::AnyClusterWorld;
 use tokio::sync::watch;
 
@@ -70,7 +70,7 @@ pub(super) fn spawn(node: &Node<RealClusterWorld>, policy: &Policy, mut stop: wa
     }
     let connect: Connect = Arc::new(|_, address| {
         Box::pin(async move {
-            let dialled = tokio::time::timeout(TIMEOUT, RealClusterWorld::dial(&address)).await;
+            let dialled = tokio::time::timeout(TIMEOUT, members::dial(&address)).await;
             let dialled = dialled.map_err(|_| format!("no node answers at {address}"))?;
             dialled.map(|(world, _)| AnyClusterWorld::new(world)).map_err(|error| error.to_string())
         })

@@ -48,7 +48,7 @@ pub(super) async fn search(node: &Node<RealClusterWorld>, own: NodeId, listed: &
 
 /// The node at `address` and its cluster, if that has a member named `own`.
 async fn ask(own: NodeId, address: String) -> Option<(NodeId, u64)> {
-    let mut client = connect(&address).await.ok()?;
-    let status = status_of(&mut client, TIMEOUT).await.ok().filter(|status| status.cluster != 0)?;
-    members(&mut client, TIMEOUT).await.ok()?.contains_key(&own).then_some((status.node, status.cluster))
+    let client = connect(&address).await.ok()?;
+    let status = status_of(&client, TIMEOUT).await.ok().filter(|status| status.cluster != 0)?;
+    members(&client, TIMEOUT).await.ok()?.contains_key(&own).then_some((status.node, status.cluster))
 }

@@ -96,7 +96,7 @@ pub(crate) async fn compact(Compact { node, data, engine }: Compact, json: bool)
     if let Some(data) = data {
         return compact_directory(&Maintain { data, engine }, json).await;
     }
-    let report = connect_to_one(&node).await?.maintain(MaintenanceTask::Compact, TIMEOUT).await?;
+    let report = connect_to_one(&node).await?.admin().timeout(TIMEOUT).maintain(MaintenanceTask::Compact).await?;
     let before = format_bytes(report.bytes_before);
     let after = format_bytes(report.bytes_after);
     print(&if json { json!(report).to_string() } else { format!("compacted {node}: {before} before, {after} after") });
@@ -105,7 +105,7 @@ pub(crate) async fn compact(Compact { node, data, engine }: Compact, json: bool)
 
 pub(crate) async fn scrub(Scrub { node, accept_loss }: Scrub, json: bool) -> Result<ExitCode, Failed> {
     let task = if accept_loss { MaintenanceTask::ScrubAcceptingLoss } else { MaintenanceTask::Scrub };
-    let report = connect_to_one(&node).await?.maintain(task, TIMEOUT).await?;
+    let report = connect_to_one(&node).await?.admin().timeout(TIMEOUT).maintain(task).await?;
     let healed = report.blocks_healed;
     let left = report.corruption.as_deref().unwrap_or("no corrupt blocks");
     print(&if json { json!(report).to_string() } else { format!("scrubbed {node}: {healed} healed, {left}") });

@@ -10,7 +10,7 @@ use futures_util::future::BoxFuture;
 use stormglass_node::Feature;
 use stormglass_node::access::{Caller, Credential, Need, Origin};
 use stormglass_node::client::{
-    Change, Changed, Client, Condition, Cursor, Events, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
+    Change, Client, Condition, Cursor, Events, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
 };
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::metadata::command::{Command, Request};
@@ -64,11 +64,7 @@ impl NodeStore {
         self.node.world().clock().now().saturating_since(self.began)
     }
 
-    async fn call<T, F>(
-        &self,
-        table: &str,
-        attempt: impl Fn(Client<AnyClusterWorld>, Duration) -> F,
-    ) -> std::result::Result<T, outcome::Error>
+    async fn call<T, F>(&self, table: &str, attempt: impl Fn(Client) -> F) -> std::result::Result<T, outcome::Error>
     where
         F: Future<Output = std::result::Result<T, outcome::Error>>,
     {
@@ -78,8 +74,7 @@ impl NodeStore {
             let Some(left) = TIMEOUT.checked_sub(self.elapsed()).filter(|left| *left > POLL) else {
                 return Err(outcome::Error::not_applied(ErrorCode::Timeout, "the request has timed out"));
             };
-            let client = Client::within_for(&self.node, self.origin.clone()).without_session().in_keyspace(table);
-            match attempt(client, left).await {
+            match attempt(self.node.client(self.origin.clone(), table).with_timeout(left)).await {
                 Err(error) if error.code == ErrorCode::Unavailable && !error.is_unknown() && self.elapsed() < until => {
                 }
                 result => return result,
@@ -97,9 +92,9 @@ impl NodeStore {
 
     /// One page of a feed, and the cursor after it.
     async fn watch(&self, table: &str, watch: &Watch, limit: usize) -> Result<(Events, Cursor)> {
-        let read = self.call(table, |mut client, left| async move {
+        let read = self.call(table, |client| async move {
             let mut watch = watch.clone();
-            Ok((client.watch(&mut watch, limit, left).await?, watch.cursor().cloned()))
+            Ok((client.read_feed(&mut watch, limit).await?, watch.cursor().cloned()))
         });
         let (page, cursor) = read.await?;
         Ok((page, cursor.ok_or_else(|| Error::new(ErrorKind::InternalServerError, "the feed has no cursor"))?))
@@ -124,8 +119,7 @@ impl NodeStore {
     async fn administer(&self, request: Request) -> std::result::Result<(), outcome::Error> {
         let request = &request;
         let answer = loop {
-            let attempt =
-                self.call("", |mut client, left| async move { Ok(client.administer(request.clone(), left).await?) });
+            let attempt = self.call("", |client| async move { client.admin().metadata(request.clone()).await });
             match attempt.await {
                 // One step of a command may time out during an election that the request can outlast.
                 Err(error) if error.code == ErrorCode::Timeout && !error.is_unknown() && !self.is_late() => {
@@ -230,8 +224,7 @@ impl Store for NodeStore {
 
     fn unbuilt_indexes<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<String>> {
         Box::pin(async move {
-            let states =
-                self.call(table, |mut client, left| async move { client.indexes(table, left).await.map_err(of_read) });
+            let states = self.call(table, |client| async move { client.admin().indexes(table).await.map_err(of_read) });
             let unbuilt = states.await?.into_iter().filter(|state| state.partitions_to_build > 0);
             Ok(unbuilt.map(|state| state.name).collect())
         })
@@ -239,8 +232,8 @@ impl Store for NodeStore {
 
     fn get<'a>(&'a self, Address { table, key }: &'a Address, is_consistent: bool) -> Pending<'a, Stored> {
         Box::pin(async move {
-            let read = self.call(table, |mut client, left| async move {
-                client.read(key.clone(), level(is_consistent), left).await.result.map_err(of_read)
+            let read = self.call(table, |client| async move {
+                client.entry(key).level(level(is_consistent)).await.map_err(of_read)
             });
             let entry = read.await?;
             Ok(entry.values.into_iter().next().zip(entry.version))
@@ -251,8 +244,7 @@ impl Store for NodeStore {
         Box::pin(async move {
             let reads =
                 &Transaction::new(addresses.iter().map(|address| Item::get(&address.table, address.key.clone())));
-            let items =
-                self.call("", |mut client, left| async move { client.transact(reads, left).await?.committed() });
+            let items = self.call("", |client| async move { client.transact(reads.clone()).await });
             Ok(items.await?.into_iter().map(|item| item.value).collect())
         })
     }
@@ -266,9 +258,14 @@ impl Store for NodeStore {
                 None => Search::keys(from, until),
             };
             let search = &search.descending(range.is_descending);
-            let page = self.call(range.table, |mut client, left| async move {
-                let level = level(range.is_consistent);
-                client.search(search, Bytes::new(), range.limit, level, left).await.result.map_err(of_read)
+            let page = self.call(range.table, |client| async move {
+                client
+                    .search(search.clone())
+                    .level(level(range.is_consistent))
+                    .limit(range.limit)
+                    .page()
+                    .await
+                    .map_err(of_read)
             });
             let page = page.await?;
             let rows = page.rows.into_iter().map(|row| Some((row.key, row.value, row.version?)));
@@ -279,18 +276,19 @@ impl Store for NodeStore {
     fn write(&self, write: Write) -> Pending<'_, std::result::Result<(), Stored>> {
         Box::pin(async move {
             let Write { address, effect, expected } = &write;
-            let changed = self.call(&address.table, |mut client, left| async move {
+            let changed = self.call(&address.table, |client| async move {
                 let value =
                     if let Effect::Put(item) | Effect::Expire(item) = effect { Some(item.clone()) } else { None };
-                client
-                    .set_expiry(matches!(effect, Effect::Expire(_)).then_some(Expiry::After(Duration::from_millis(1))));
+                let expiry = matches!(effect, Effect::Expire(_)).then_some(Expiry::After(Duration::from_millis(1)));
                 let condition = expected.map(|version| version.map_or(Condition::Absent, Condition::Version));
-                Ok(client.put_or_delete_if(address.key.clone(), value, condition, Level::Quorum, left).await.result?)
+                let write = client.write(address.key.clone(), value).condition(condition).expiry(expiry);
+                let written = write.level(Level::Quorum).detailed().await;
+                match written.current {
+                    Some(current) => Ok(Err(current.value.zip(current.version))),
+                    None => written.result.map(|_| Ok(())),
+                }
             });
-            Ok(match changed.await? {
-                Changed::Made(_) => Ok(()),
-                Changed::Differs(current) => Err(current.value.zip(current.version)),
-            })
+            Ok(changed.await?)
         })
     }
 
@@ -302,9 +300,8 @@ impl Store for NodeStore {
     ) -> Pending<'a, std::result::Result<Option<Bytes>, Stored>> {
         Box::pin(async move {
             let change = &change;
-            let changed = self.call(table, |mut client, left| async move {
-                client.change_item(key.clone(), (change.clone(), returned), left).await
-            });
+            let changed = self
+                .call(table, |client| async move { client.change_item(key.clone(), change.clone(), returned).await });
             Ok(changed.await?.map_err(|current| current.value.zip(current.version)))
         })
     }
@@ -327,7 +324,7 @@ impl Store for NodeStore {
         Box::pin(async move {
             let transaction = &transaction;
             let ended =
-                self.call("", |mut client, left| async move { client.transact(transaction, left).await }).await?;
+                self.call("", |client| async move { client.transact(transaction.clone()).detailed().await }).await?;
             if ended.is_committed {
                 return Ok(if ended.is_replay { Transacted::Replayed } else { Transacted::Committed });
             }

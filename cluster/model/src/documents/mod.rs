@@ -3,7 +3,7 @@
 //! ```text
 //!   json     lazily parsed values                                             numbers  exact comparison in any notation
 //!   pointer  /address/city (RFC 6901)                                         decimal  exact sums
-//!   compat   the released index definition                                    shape    transformations for migrations
+//!   stored_index  an index as it is stored                                    shape    transformations for migrations
 //!   index    index entries and queries                                        ordered  order-preserving encoding of values
 //!   refine   filters and projection                                           summary  Bloom filters of large arrays
 //!   compound indexes on several paths                                         conversion  lossless migration of one document
@@ -13,7 +13,6 @@
 //! Parsing JSON into maps and floats loses member order, numeric precision and string escapes. Here, everything outside the path to a
 //! change keeps its original text. These are pure functions; `replication/linearizable.rs` stores the results.
 
-mod compat;
 mod compound;
 mod conversion;
 mod decimal;
@@ -27,13 +26,13 @@ mod patch;
 mod pointer;
 mod refine;
 mod shape;
+mod stored_index;
 mod summary;
 #[cfg(test)]
 mod tests;
 
 use bytes::Bytes;
 
-pub use self::compat::IndexOn;
 pub use self::conversion::Conversion;
 pub use self::conversion::{Inferred, Side, are_same};
 pub use self::decimal::Decimal;
@@ -47,6 +46,7 @@ pub use self::pointer::path_steps;
 pub use self::refine::{Comparison, Refinement};
 pub use self::shape::Reshape;
 pub use self::shape::{Syntax, outside_arrays};
+pub use self::stored_index::IndexOn;
 
 /// The maximum size of a schema, in bytes.
 pub const MAX_SCHEMA_BYTES: usize = 64 << 10;

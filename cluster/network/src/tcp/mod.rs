@@ -11,7 +11,6 @@
 //! ```
 
 mod close_reason;
-mod compat;
 mod connection;
 mod frame;
 mod guard;
@@ -22,6 +21,7 @@ mod listener;
 mod network;
 mod proxy;
 mod queue;
+mod refusal;
 #[cfg(test)]
 mod tests;
 mod unauthenticated;

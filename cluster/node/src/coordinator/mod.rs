@@ -56,9 +56,7 @@ use crate::flow::Flow;
 use crate::limits;
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
-pub use crate::outcome::{
-    Answer, Completed, ConsistencyReport, Failure, FailureKind, Level, LevelError, Said, majority,
-};
+pub use crate::outcome::{Answer, ConsistencyReport, FailureKind, Level, LevelError, Said, majority};
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::{Origin, Replica};
 use crate::ring::{Partitioner, Placement, PlacementError};
@@ -125,15 +123,6 @@ pub(crate) struct NewWrite {
     timeout: Duration,
     /// Whether an earlier write can supersede it, because its stamp is only that of a clock.
     is_ordered_by_clock: bool,
-}
-
-/// A page of a cluster scan.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Page {
-    /// Keys and values in key order, without deleted keys.
-    pub rows: Vec<(Bytes, Bytes)>,
-    /// Where the next page begins; `None` when this was the last.
-    pub next: Option<Bytes>,
 }
 
 /// Coordinates operations on behalf of one node.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::Node;
 use crate::access::{Caller, Credential, Need, Origin, Policy, Security, SecurityHooks};
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::world::{ClusterWorld, NodeId};
 
 impl<W: ClusterWorld> Node<W> {
@@ -21,7 +21,7 @@ impl<W: ClusterWorld> Node<W> {
     /// # Errors
     ///
     /// `unauthenticated`, or `unavailable` while the node may have missed a revocation.
-    pub fn authenticate(&self, credential: &Credential, action: &str) -> Result<Caller, Failure> {
+    pub fn authenticate(&self, credential: &Credential, action: &str) -> Result<Caller, Error> {
         self.authenticate_from(&credential.clone().into(), action)
     }
 
@@ -30,8 +30,8 @@ impl<W: ClusterWorld> Node<W> {
     /// # Errors
     ///
     /// The same.
-    pub fn authenticate_from(&self, origin: &Origin, action: &str) -> Result<Caller, Failure> {
-        Ok(self.context().authenticate(origin, action)?)
+    pub fn authenticate_from(&self, origin: &Origin, action: &str) -> Result<Caller, Error> {
+        self.context().authenticate(origin, action)
     }
 
     /// Checks the certificate of another node, which was issued at this time. The metadata group needs a removed voter until it has
@@ -40,7 +40,7 @@ impl<W: ClusterWorld> Node<W> {
     /// # Errors
     ///
     /// `unauthenticated` if it was revoked.
-    pub fn authenticate_peer(&self, node: NodeId, issued_micros: u64) -> Result<(), Failure> {
+    pub fn authenticate_peer(&self, node: NodeId, issued_micros: u64) -> Result<(), Error> {
         let is_removed_voter = self.context().group.as_ref().is_some_and(|group| {
             let status = &group.view().status;
             status.voters.contains(&node) && !status.disks.contains_key(&node)
@@ -54,7 +54,7 @@ impl<W: ClusterWorld> Node<W> {
     /// # Errors
     ///
     /// `permission_denied`.
-    pub fn authorize(&self, caller: &Caller, need: Need<'_>, action: &str) -> Result<(), Failure> {
-        Ok(self.context().access.authorize(caller, need, action)?)
+    pub fn authorize(&self, caller: &Caller, need: Need<'_>, action: &str) -> Result<(), Error> {
+        self.context().access.authorize(caller, need, action)
     }
 }

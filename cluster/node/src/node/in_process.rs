@@ -2,16 +2,17 @@
 //! Their requests skip the network and its encodings, but not admission or access control.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use stormglass_client::requester::{LocalNode, Requester};
+use stormglass_client::requester::LocalNode;
 use stormglass_world::any::BoxFuture;
-use stormglass_world::{ClientId, NodeId, World};
+use stormglass_world::{AnyClusterWorld, ClientId, NodeId, World};
 use tokio::sync::oneshot;
 
 use super::Parts;
 use crate::access::Origin;
 use crate::api::{Reply, Request};
+use crate::metadata::Keyspace;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::service::{Incoming, ReplyTo};
 
@@ -20,18 +21,31 @@ struct InProcess {
     parts: Arc<Parts>,
     identity: ClientId,
     origin: Origin,
+    last_request: AtomicU64,
 }
 
-pub(super) fn requester(parts: Arc<Parts>, node: NodeId, origin: Origin) -> Requester {
-    let world = parts.context.world.clone();
+pub(super) fn connect(parts: Arc<Parts>, origin: Origin) -> Arc<dyn LocalNode> {
     let number = parts.clients.fetch_add(1, Ordering::Relaxed);
-    let identity = ClientId(world.rng("clients within").next_u64().wrapping_add(number));
-    Requester::local(world, node, Box::new(InProcess { parts, identity, origin }))
+    let identity = ClientId(parts.context.world.rng("clients within").next_u64().wrapping_add(number));
+    Arc::new(InProcess { parts, identity, origin, last_request: AtomicU64::new(0) })
 }
 
 impl LocalNode for InProcess {
+    fn world(&self) -> &AnyClusterWorld {
+        &self.parts.context.world
+    }
+
+    fn id(&self) -> NodeId {
+        self.parts.context.config.node
+    }
+
+    fn keyspace(&self, name: &str) -> Option<Keyspace> {
+        self.parts.context.keyspaces().get(name).cloned()
+    }
+
     /// The request continues if the caller drops the future.
-    fn execute(&self, number: u64, request: Request, timeout_micros: u64) -> BoxFuture<'_, Reported<Reply>> {
+    fn execute(&self, request: Request, timeout_micros: u64) -> BoxFuture<'_, Reported<Reply>> {
+        let number = self.last_request.fetch_add(1, Ordering::Relaxed) + 1;
         let (sender, reply) = oneshot::channel();
         let incoming = Incoming::Decoded(request, timeout_micros);
         self.parts.service.submit((self.identity, number), &self.origin, incoming, ReplyTo::InProcess(sender));

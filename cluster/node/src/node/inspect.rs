@@ -123,8 +123,8 @@ impl<W: ClusterWorld> Node<W> {
     }
 
     /// This node's member of the metadata group, if the cluster has one.
-    pub fn group(&self) -> Option<&crate::metadata::Group<W>> {
-        self.group.as_ref()
+    pub fn group(&self) -> Option<&crate::metadata::Group> {
+        self.context().group.as_ref()
     }
 
     /// Reads a selection from the local replica only, as keys and stored rows, for tests and tools that inspect individual replicas. The

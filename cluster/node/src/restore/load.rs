@@ -9,16 +9,16 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use engine::world::{Clock, probe};
-use stormglass_world::any::AnyClusterWorld;
 
 use super::plan::{Plan, StatedVersions};
 use super::rows::LiveRow;
 use super::target::{Retry, first_cell};
 use super::{Existing, Progress, describe_keyspace};
 use crate::cells::{Address, Column, Rows, Selection};
-use crate::client::{Changed, Client, Condition, Entry};
+use crate::client::requester::{Changed, Requester};
+use crate::client::{Condition, Entry};
 use crate::metadata::{Conflict, Kind};
-use crate::outcome::{Failure, FailureKind, Level};
+use crate::outcome::{Error, FailureKind, Level};
 use crate::rpc::together;
 use crate::versioning::{Expiry, SIBLING_BYTES_MAX, has_expired};
 
@@ -88,10 +88,10 @@ impl<'a> Loader<'a> {
     /// Loads and counts the rows. Returns a message for each rejected one.
     pub(super) async fn load(
         &self,
-        clients: &mut [Client<AnyClusterWorld>],
+        clients: &mut [Requester],
         batch: &[LiveRow],
         progress: &mut Progress,
-    ) -> Result<Vec<String>, Failure> {
+    ) -> Result<Vec<String>, Error> {
         let next = AtomicUsize::new(0);
         let workers = clients.iter_mut().map(|client| Box::pin(self.work(client, batch, &next))).collect();
         let mut rejections = Vec::new();
@@ -112,12 +112,7 @@ impl<'a> Loader<'a> {
         Ok(rejections)
     }
 
-    async fn work(
-        &self,
-        client: &mut Client<AnyClusterWorld>,
-        batch: &[LiveRow],
-        next: &AtomicUsize,
-    ) -> Result<Vec<Outcome>, Failure> {
+    async fn work(&self, client: &mut Requester, batch: &[LiveRow], next: &AtomicUsize) -> Result<Vec<Outcome>, Error> {
         let mut outcomes = Vec::new();
         while let Some(row) = batch.get(next.fetch_add(1, Ordering::Relaxed)) {
             let outcome = self.load_row(client, row).await;
@@ -127,7 +122,7 @@ impl<'a> Loader<'a> {
         Ok(outcomes)
     }
 
-    async fn load_row(&self, client: &mut Client<AnyClusterWorld>, row: &LiveRow) -> Result<Outcome, Failure> {
+    async fn load_row(&self, client: &mut Requester, row: &LiveRow) -> Result<Outcome, Error> {
         let rejected = |reason: String| Ok(Outcome::Rejected(format!("key `{}`: {reason}", row.key.escape_ascii())));
         let began = self.retry.clock.now();
         let values = writable(&row.values);
@@ -139,7 +134,7 @@ impl<'a> Loader<'a> {
                     return rejected(format!("only the newest {} of {} siblings fit", values.len(), row.values.len()));
                 }
                 Err(failure) if failure.kind == FailureKind::BadRequest => {
-                    return rejected(failure.message().to_string());
+                    return rejected(failure.message);
                 }
                 Err(failure) => self.retry.back_off(began, failure).await?,
                 outcome => return outcome,
@@ -149,10 +144,10 @@ impl<'a> Loader<'a> {
 
     async fn attempt(
         &self,
-        client: &mut Client<AnyClusterWorld>,
+        client: &mut Requester,
         LiveRow { key, expires, .. }: &LiveRow,
         wanted: &[Bytes],
-    ) -> Result<Outcome, Failure> {
+    ) -> Result<Outcome, Error> {
         let level = self.level;
         let timeout = self.retry.timeout;
         let current = self.read(client, key).await?;
@@ -173,25 +168,31 @@ impl<'a> Loader<'a> {
         // The oldest sibling goes first, which preserves their order.
         for value in values.into_iter().rev() {
             if self.is_linearizable && !overwrites {
-                let changed = client.put_if(key.clone(), value, Condition::Absent, level, timeout).await.result?;
+                let changed = client
+                    .put_or_delete_if(key.clone(), Some(value), Some(Condition::Absent), Some(level), timeout)
+                    .await
+                    .result?;
                 if matches!(changed, Changed::Differs(_)) {
                     return Ok(Outcome::Kept);
                 }
             } else {
-                client.put_knowing(key.clone(), value, std::mem::take(&mut context), level, timeout).await.result?;
+                client
+                    .put_knowing(key.clone(), value, std::mem::take(&mut context), Some(level), timeout)
+                    .await
+                    .result?;
             }
         }
         let is_expired = seems_expired && self.read(client, key).await?.values.is_empty();
         Ok(if is_expired { Outcome::Expired } else { Outcome::Written })
     }
 
-    async fn read(&self, client: &mut Client<AnyClusterWorld>, key: &Bytes) -> Result<Entry, Failure> {
-        let stored = client.read(key.clone(), self.level, self.retry.timeout).await.result?;
+    async fn read(&self, client: &mut Requester, key: &Bytes) -> Result<Entry, Error> {
+        let stored = client.read(key.clone(), Some(self.level), self.retry.timeout).await.result?;
         if !self.is_wide || stored.values.is_empty() {
             return Ok(stored);
         }
         // A stored cell may be hidden by a tombstone of its row, family or column.
-        let Address { row, family, qualifier, timestamp } = Address::of_key(key).map_err(Failure::bad_request)?;
+        let Address { row, family, qualifier, timestamp } = Address::of_key(key).map_err(Error::invalid_request)?;
         let column = Selection::of(&Rows::One(row), &[Column { family, qualifier: Some(qualifier) }]);
         let cell = Selection { since: timestamp, before: timestamp.saturating_add(1), ..column };
         let value = first_cell(client, cell, self.level, self.retry.timeout).await?;

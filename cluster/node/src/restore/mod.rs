@@ -29,8 +29,9 @@ use self::load::Loader;
 use self::plan::{Definition, Plan, Stage};
 use self::rows::{PartitionRows, Replica};
 use self::target::{Retry, Target};
-use crate::client::{Client, Relay};
-use crate::outcome::Failure;
+use crate::client::requester::Requester;
+use crate::outcome::Error;
+use crate::relay::Relay;
 use crate::ring::PartitionId;
 use crate::world::ClusterWorld;
 
@@ -161,7 +162,7 @@ pub enum RestoreError {
     Storage(#[from] engine::Error),
     /// A request kept failing: run the restore again to resume it.
     #[error(transparent)]
-    Cluster(#[from] Failure),
+    Cluster(#[from] Error),
 }
 
 /// Restores `source` into the cluster of `clients`, with one request in flight per client. `scratch` is an empty directory with space
@@ -175,13 +176,12 @@ pub async fn restore<W: ClusterWorld>(
     world: &W,
     source: &Source,
     scratch: &Path,
-    clients: Vec<Client<W>>,
+    clients: Vec<Requester>,
     options: &Options,
-    mut release_name: impl AsyncFnMut(&str) -> Result<(), Failure>,
+    mut release_name: impl AsyncFnMut(&str) -> Result<(), Error>,
     mut report: impl FnMut(Event<'_>),
 ) -> Result<Vec<Progress>, RestoreError> {
     let world = AnyWorld::new(world.clone());
-    let clients = clients.into_iter().map(Client::erased).collect();
     let mut target = Target::new(clients, Retry { clock: world.clock(), timeout: options.timeout })?;
     let events = Relay::new();
     let opening = open(&world, source, scratch, options, &mut target, &events);

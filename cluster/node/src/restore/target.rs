@@ -8,16 +8,17 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::{Clock, Instant, probe};
 use serde_json::Value;
-use stormglass_world::any::{AnyClock, AnyClusterWorld};
+use stormglass_world::any::AnyClock;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::plan::{Definition, Found, Plan, Stage};
 use super::rows::all_cells;
 use super::{RestoreError, describe_keyspace};
 use crate::cells::Selection;
-use crate::client::Client;
+use crate::client::Search;
+use crate::client::requester::Requester;
 use crate::metadata::{Answer, Command, Kind, Metadata, Request, command};
-use crate::outcome::{Error, ErrorCode, Failure, FailureKind, Level};
+use crate::outcome::{Error, ErrorCode, FailureKind, Level};
 
 /// For how many request timeouts an operation is retried.
 const RETRY_TIMEOUTS: u32 = 6;
@@ -30,7 +31,7 @@ pub(super) struct Retry<'a> {
 
 impl Retry<'_> {
     /// Waits before the next attempt of an operation that `began` earlier, or returns the failure if it is final.
-    pub(super) async fn back_off(&self, began: Instant, failure: Failure) -> Result<(), Failure> {
+    pub(super) async fn back_off(&self, began: Instant, failure: Error) -> Result<(), Error> {
         let elapsed = self.clock.now().saturating_since(began);
         if failure.kind == FailureKind::BadRequest || elapsed >= self.timeout.saturating_mul(RETRY_TIMEOUTS) {
             probe("restore: a request fails for good");
@@ -46,16 +47,16 @@ impl Retry<'_> {
 
 pub(super) struct Target<'a> {
     /// Not empty.
-    clients: Vec<Client<AnyClusterWorld>>,
+    clients: Vec<Requester>,
     retry: Retry<'a>,
 }
 
 impl<'a> Target<'a> {
-    pub(super) fn new(clients: Vec<Client<AnyClusterWorld>>, retry: Retry<'a>) -> Result<Self, RestoreError> {
+    pub(super) fn new(clients: Vec<Requester>, retry: Retry<'a>) -> Result<Self, RestoreError> {
         if clients.is_empty() {
             return Err(RestoreError::Refused("a restore needs at least one client".into()));
         }
-        Ok(Self { clients: clients.into_iter().map(Client::without_session).collect(), retry })
+        Ok(Self { clients: clients.into_iter().map(Requester::without_session).collect(), retry })
     }
 
     pub(super) fn retry(&self) -> Retry<'a> {
@@ -63,12 +64,12 @@ impl<'a> Target<'a> {
     }
 
     /// The clients, switched to a keyspace.
-    pub(super) fn clients(&mut self, keyspace: &str) -> &mut [Client<AnyClusterWorld>] {
+    pub(super) fn clients(&mut self, keyspace: &str) -> &mut [Requester] {
         self.clients = self.clients.drain(..).map(|client| client.in_keyspace(keyspace)).collect();
         &mut self.clients
     }
 
-    pub(super) async fn inspect(&mut self, name: &str) -> Result<Found, Failure> {
+    pub(super) async fn inspect(&mut self, name: &str) -> Result<Found, Error> {
         let metadata = self.metadata(name).await?;
         let (nodes, partitions) = metadata.plan().map_or((0, 0), |plan| (plan.nodes.len(), plan.partitions));
         let keyspace = Definition::of(&metadata, name);
@@ -86,7 +87,7 @@ impl<'a> Target<'a> {
         Ok(Found { nodes, partitions, keyspace, has_rows, record, cluster_version: metadata.version() })
     }
 
-    async fn has_rows(&mut self, name: &str, kind: &Kind) -> Result<bool, Failure> {
+    async fn has_rows(&mut self, name: &str, kind: &Kind) -> Result<bool, Error> {
         let timeout = self.retry.timeout;
         let client = &mut self.clients(name)[0];
         if matches!(kind, Kind::Wide(_)) {
@@ -94,7 +95,10 @@ impl<'a> Target<'a> {
         }
         let mut from = Bytes::new();
         loop {
-            let page = client.scan(from, Bytes::new(), 100, Level::Quorum, timeout).await.result?;
+            let page = client
+                .search_unversioned(&Search::keys(from, Bytes::new()), Bytes::new(), 100, Some(Level::Quorum), timeout)
+                .await
+                .result?;
             match page.next {
                 Some(next) if page.rows.is_empty() => from = next,
                 _ => return Ok(!page.rows.is_empty()),
@@ -128,29 +132,29 @@ impl<'a> Target<'a> {
             let Err(failure) = self.clients[0].administer(request, self.retry.timeout).await else {
                 continue;
             };
-            is_in_doubt |= failure.unknown;
+            is_in_doubt |= failure.is_unknown();
             if failure.kind == FailureKind::Refused && !is_in_doubt {
                 if current.is_none() {
                     self.set_record(&plan.name, None).await?;
                 }
                 let keyspace = describe_keyspace(&plan.name);
-                return Err(RestoreError::Refused(format!("cannot create {keyspace}: {}", failure.message())));
+                return Err(RestoreError::Refused(format!("cannot create {keyspace}: {}", failure.message)));
             }
             self.retry.back_off(began, failure).await?;
         }
     }
 
     /// Fails if the keyspace was truncated or dropped since the restore began: rows that it wrote before are gone.
-    pub(super) async fn require_same_keyspace(&mut self, plan: &Plan) -> Result<(), Failure> {
+    pub(super) async fn require_same_keyspace(&mut self, plan: &Plan) -> Result<(), Error> {
         let current = Definition::of(&self.metadata(&plan.name).await?, &plan.name);
         if current.is_some_and(|current| current.settings.id == plan.record.keyspace_id) {
             return Ok(());
         }
         let reason = format!("{} was truncated or dropped during the restore", describe_keyspace(&plan.name));
-        Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::Conflict))
+        Err(Error::not_applied(ErrorCode::Conflict, reason))
     }
 
-    pub(super) async fn set_schema(&mut self, plan: &Plan) -> Result<(), Failure> {
+    pub(super) async fn set_schema(&mut self, plan: &Plan) -> Result<(), Error> {
         if plan.record.creates && plan.source.schema.is_some() {
             let command = Command::SetSchema { keyspace: plan.name.clone(), schema: plan.source.schema.clone() };
             self.request(&Request::Change(command)).await?;
@@ -158,7 +162,7 @@ impl<'a> Target<'a> {
         Ok(())
     }
 
-    pub(super) async fn set_tracking(&mut self, plan: &Plan) -> Result<(), Failure> {
+    pub(super) async fn set_tracking(&mut self, plan: &Plan) -> Result<(), Error> {
         let began = self.retry.clock.now();
         for change in plan.tracking_commands() {
             let request = command::Request::Change(change);
@@ -170,13 +174,10 @@ impl<'a> Target<'a> {
     }
 
     /// Waits until a unique index is built. Fails for duplicates, and if the build stands still for as long as a request is retried.
-    pub(super) async fn await_unique(&mut self, keyspace: &str, index: &str) -> Result<(), Failure> {
+    pub(super) async fn await_unique(&mut self, keyspace: &str, index: &str) -> Result<(), Error> {
         let document = format!("unique/{keyspace}/{index}");
         let failure = |code, reason: String| {
-            Failure::from(Error::not_applied(
-                code,
-                format!("the unique index `{index}` of `{keyspace}` is not in force: {reason}"),
-            ))
+            Error::not_applied(code, format!("the unique index `{index}` of `{keyspace}` is not in force: {reason}"))
         };
         let mut advanced = self.retry.clock.now();
         let mut rows_seen = 0;
@@ -200,18 +201,18 @@ impl<'a> Target<'a> {
         Ok(())
     }
 
-    pub(super) async fn record(&mut self, plan: &Plan) -> Result<(), Failure> {
+    pub(super) async fn record(&mut self, plan: &Plan) -> Result<(), Error> {
         self.set_record(&plan.name, Some(serde_json::to_string(&plan.record).expect("a record serializes to JSON")))
             .await
     }
 
-    async fn set_record(&mut self, keyspace: &str, value: Option<String>) -> Result<(), Failure> {
+    async fn set_record(&mut self, keyspace: &str, value: Option<String>) -> Result<(), Error> {
         let command = Command::Set { name: record_name(keyspace), value, expected: None };
         self.request(&Request::Change(command)).await.map(drop)
     }
 
     /// The cluster version, the placement and the definition of one keyspace, without its schema.
-    async fn metadata(&mut self, name: &str) -> Result<Metadata, Failure> {
+    async fn metadata(&mut self, name: &str) -> Result<Metadata, Error> {
         let mut documents = BTreeMap::new();
         if !name.is_empty() {
             for document in
@@ -227,21 +228,21 @@ impl<'a> Target<'a> {
                 page = self.page(&prefix, &last).await?;
             }
         }
-        Metadata::told(documents).map_err(|error| Failure::not_applied(FailureKind::Other, error.to_string()))
+        Metadata::told(documents).map_err(|error| Error::not_applied(ErrorCode::Internal, error.to_string()))
     }
 
-    async fn page(&mut self, prefix: &str, after: &str) -> Result<BTreeMap<String, Value>, Failure> {
+    async fn page(&mut self, prefix: &str, after: &str) -> Result<BTreeMap<String, Value>, Error> {
         match self.request(&Request::Read { prefix: prefix.into(), after: after.into(), stale: false }).await? {
             Answer::Documents { documents, .. } => Ok(documents),
-            _ => Err(Failure::not_applied(FailureKind::Other, "unexpected reply to a metadata read")),
+            _ => Err(Error::not_applied(ErrorCode::Internal, "unexpected reply to a metadata read")),
         }
     }
 
     /// Sends an idempotent request.
-    async fn request(&mut self, request: &Request) -> Result<Answer, Failure> {
+    async fn request(&mut self, request: &Request) -> Result<Answer, Error> {
         let began = self.retry.clock.now();
         loop {
-            match self.clients[0].metadata(request, self.retry.timeout).await {
+            match self.clients[0].administer(request.clone().into(), self.retry.timeout).await {
                 Err(failure) => self.retry.back_off(began, failure).await?,
                 answer => return answer,
             }
@@ -251,13 +252,13 @@ impl<'a> Target<'a> {
 
 /// The value of the first visible cell of a selection.
 pub(super) async fn first_cell(
-    client: &mut Client<AnyClusterWorld>,
+    client: &mut Requester,
     mut selection: Selection,
     level: Level,
     timeout: Duration,
-) -> Result<Option<Bytes>, Failure> {
+) -> Result<Option<Bytes>, Error> {
     loop {
-        let page = client.cells(&selection, level, timeout).await.result?;
+        let page = client.cells(&selection, Some(level), timeout).await.result?;
         match (page.cells.into_iter().next(), page.next) {
             (None, Some(next)) => selection = selection.after(next),
             (cell, _) => return Ok(cell.map(|cell| cell.value)),

@@ -10,8 +10,7 @@ use crate::outcome::FailureKind;
 
 /// A request that did not succeed.
 ///
-/// Branch on [`Error::code`] and [`Error::outcome`]; messages may be reworded. A [`Failure`](super::Failure) converts to this type, so
-/// `?` works on the results of all client methods.
+/// Branch on [`Error::code`] and [`Error::outcome`]; messages may be reworded.
 ///
 /// ```
 /// use stormglass_protocol::outcome::{Error, ErrorCode, Outcome};
@@ -32,7 +31,7 @@ pub struct Error {
     pub outcome: Outcome,
     /// A description and a remedy, for people.
     pub message: String,
-    /// What clients that predate codes branch on.
+    /// Whether the request was invalid, was refused, or timed out. One code can have several kinds.
     #[doc(hidden)]
     pub kind: FailureKind,
     /// What lies behind a general code, if the node has said so.

@@ -9,10 +9,10 @@
 
 mod cause;
 mod code;
-mod compat;
 mod error;
 mod level;
 mod report;
+mod wire_form;
 
 pub use cause::Cause;
 pub use code::ErrorCode;
@@ -20,8 +20,7 @@ pub use error::Error;
 pub use level::{Level, LevelError, majority};
 pub use report::{Answer, ConsistencyReport, Said};
 pub use stormglass_world::Outcome;
-
-pub use compat::{Completed, Failure, FailureKind};
+pub use wire_form::FailureKind;
 
 /// The result of an operation on one key, with its consistency report.
 #[derive(Debug, Clone)]

@@ -11,12 +11,11 @@ use stormglass_node::documents::IndexDefinition;
 use stormglass_node::limits::MAX_UNIQUE_INDEXES;
 use stormglass_node::metadata::command::Command;
 use stormglass_node::metadata::{Conflict, Feed, Index, Uniqueness};
-use stormglass_node::outcome::{ErrorCode, Failure};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::IndexState;
 
 use super::Admin;
 use crate::Error;
-use crate::members::Dial;
 use crate::parse::SizeLimit;
 use crate::render::{index_json, object_of_key};
 
@@ -44,7 +43,7 @@ pub struct UniqueStatus {
     pub progress: BuildProgress,
 }
 
-impl<W: Dial> Admin<W> {
+impl Admin {
     /// Enables a feed, or with `None` disables it. Returns the Raft log index.
     pub async fn set_feed(&mut self, keyspace: &str, retention: Option<Duration>) -> Result<u64, Error> {
         self.require(Feature::ChangeFeeds).await?;
@@ -127,7 +126,7 @@ impl<W: Dial> Admin<W> {
         if is_built {
             return Ok(BuildProgress::default());
         }
-        Ok(self.client.build_progress(keyspace, index, self.timeout).await.map_err(Failure::from)?)
+        Ok(self.client.admin().build_progress(keyspace, index).await?)
     }
 }
 

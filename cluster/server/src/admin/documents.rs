@@ -13,7 +13,6 @@ use stormglass_node::world::NodeId;
 
 use super::Admin;
 use crate::Error;
-use crate::members::Dial;
 
 /// Reads a JSON Schema from a file or a request body.
 pub fn schema(bytes: Vec<u8>, refuses: bool) -> Result<KeyspaceSchema, String> {
@@ -22,13 +21,13 @@ pub fn schema(bytes: Vec<u8>, refuses: bool) -> Result<KeyspaceSchema, String> {
     Ok(KeyspaceSchema { id: 0, refuses, text })
 }
 
-impl<W: Dial> Admin<W> {
+impl Admin {
     /// The keyspace's indexes, summed over the members that answer, and the members that do not.
     pub async fn indexes(&mut self, keyspace: &str) -> Result<(Vec<IndexState>, Vec<NodeId>), Error> {
         let (nodes, away) = self.nodes().await?;
         let (count, mut states) = (nodes.len(), BTreeMap::<String, Vec<IndexState>>::new());
-        for mut client in nodes.into_values() {
-            for state in client.indexes(keyspace, self.timeout).await? {
+        for client in nodes.into_values() {
+            for state in client.admin().timeout(self.timeout).indexes(keyspace).await? {
                 states.entry(state.name.clone()).or_default().push(state);
             }
         }
@@ -44,11 +43,11 @@ impl<W: Dial> Admin<W> {
         keyspace: &str,
     ) -> Result<Option<(MigrationState, Option<MigrationReport>)>, Error> {
         let mut found = None::<(MigrationState, _)>;
-        for mut client in self.nodes().await?.0.into_values() {
-            if let Some(state) = client.migration(keyspace, self.timeout).await?
+        for client in self.nodes().await?.0.into_values() {
+            if let Some(state) = client.admin().timeout(self.timeout).migration(keyspace).await?
                 && found.as_ref().is_none_or(|(found, _)| state.is_rewriting && !found.is_done)
             {
-                found = Some((state, client.migration_report(keyspace, self.timeout).await.ok()));
+                found = Some((state, client.admin().timeout(self.timeout).migration_report(keyspace).await.ok()));
             }
         }
         if found.is_none() {

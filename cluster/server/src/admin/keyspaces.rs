@@ -9,9 +9,8 @@ use stormglass_node::outcome::ErrorCode;
 
 use super::{Admin, AlterStep, Description, KeyspaceOptions, KindName};
 use crate::Error;
-use crate::members::Dial;
 
-impl<W: Dial> Admin<W> {
+impl Admin {
     /// All named keyspaces.
     pub async fn keyspaces(&mut self) -> Result<BTreeMap<String, Description>, Error> {
         let named: BTreeMap<String, Keyspace> = self.records("keyspace/").await?;
@@ -98,7 +97,7 @@ impl<W: Dial> Admin<W> {
         if !self.has_applied(entry).await? {
             return Ok(false);
         }
-        let metadata = self.client.topology(self.timeout, true).await?;
+        let metadata = self.client.admin().topology(true).await?;
         let now = match name {
             "" => metadata.plan().map(|plan| plan.replication),
             name => metadata.keyspaces().get(name).map(|keyspace| keyspace.replication),

@@ -36,35 +36,35 @@ pub use self::description::Description;
 pub use self::documents::schema;
 pub use self::options::{AlterStep, KeyspaceOptions, KindName};
 use crate::Error;
-use crate::members::{Dial, Roster, members, status_of};
+use crate::members::{Roster, dial, members, pinned, status_of};
 
 /// Polling interval.
 pub(crate) const POLL: Duration = Duration::from_millis(20);
 
 /// Clients of the members that answer, and the names of the others.
-pub type Reachable<W> = (BTreeMap<NodeId, Client<W>>, Vec<NodeId>);
+pub type Reachable = (BTreeMap<NodeId, Client>, Vec<NodeId>);
 
 /// Reads and changes the cluster's metadata through one node.
-pub struct Admin<W: Dial> {
-    client: Client<W>,
+pub struct Admin {
+    client: Client,
     /// The timeout of each request and of each wait.
     timeout: Duration,
 }
 
-impl<W: Dial> Admin<W> {
+impl Admin {
     /// Sends its requests through `client`.
-    pub fn new(client: Client<W>, timeout: Duration) -> Self {
-        Self { client, timeout }
+    pub fn new(client: Client, timeout: Duration) -> Self {
+        Self { client: client.with_timeout(timeout), timeout }
     }
 
-    /// The client, for further requests.
-    pub fn into_client(self) -> Client<W> {
+    /// The client with this timeout, for further requests.
+    pub fn into_client(self) -> Client {
         self.client
     }
 
     /// Commits a metadata change and returns its Raft log index.
     pub async fn commit(&mut self, command: impl Into<command::Command>) -> Result<u64, Error> {
-        match self.client.administer(command::Request::Change(command.into()), self.timeout).await? {
+        match self.client.admin().metadata(command::Request::Change(command.into())).await? {
             Answer::Changed { index } => Ok(index),
             other => Err(unexpected(&other)),
         }
@@ -91,8 +91,8 @@ impl<W: Dial> Admin<W> {
     }
 
     /// Connects to every member.
-    pub async fn nodes(&mut self) -> Result<Reachable<W>, Error> {
-        let roster = Roster::read(&mut self.client, self.timeout).await?;
+    pub async fn nodes(&mut self) -> Result<Reachable, Error> {
+        let roster = Roster::read(&self.client, self.timeout).await?;
         let mut nodes = BTreeMap::new();
         let mut away = Vec::new();
         for node in roster.nodes().collect::<Vec<_>>() {
@@ -106,7 +106,7 @@ impl<W: Dial> Admin<W> {
 
     /// Whether the connected node has applied the change with this Raft log index.
     pub(crate) async fn has_applied(&mut self, entry: u64) -> Result<bool, Error> {
-        Ok(status_of(&mut self.client, self.timeout).await?.applied >= entry)
+        Ok(status_of(&self.client, self.timeout).await?.applied >= entry)
     }
 
     async fn read_record<T: DeserializeOwned>(&mut self, name: &str, stale: bool) -> Result<Option<T>, Error> {
@@ -135,7 +135,7 @@ impl<W: Dial> Admin<W> {
         after: String,
         stale: bool,
     ) -> Result<(u64, BTreeMap<String, Value>), Error> {
-        match self.client.metadata(&Request::Read { prefix: prefix.to_string(), after, stale }, self.timeout).await? {
+        match self.client.admin().metadata(Request::Read { prefix: prefix.to_string(), after, stale }).await? {
             Answer::Documents { applied, documents } => Ok((applied, documents)),
             other => Err(unexpected(&other)),
         }
@@ -144,10 +144,10 @@ impl<W: Dial> Admin<W> {
     /// Waits until every member has applied all changes made so far.
     async fn wait_for_all_nodes(&mut self, consequence: &str) -> Result<(), Error> {
         let (applied, _) = self.page("cluster", String::new(), false).await?;
-        let cluster = status_of(&mut self.client, self.timeout).await?.cluster;
-        for (node, member) in members(&mut self.client, self.timeout).await? {
+        let cluster = status_of(&self.client, self.timeout).await?.cluster;
+        for (node, member) in members(&self.client, self.timeout).await? {
             let deadline = Instant::now() + self.timeout;
-            while applied_by::<W>((cluster, node), &member.address, self.timeout).await < Some(applied) {
+            while applied_by((cluster, node), &member.address, self.timeout).await < Some(applied) {
                 if Instant::now() >= deadline {
                     return Err(Error::Unavailable(format!("{node} is down or behind: {consequence}")));
                 }
@@ -159,9 +159,9 @@ impl<W: Dial> Admin<W> {
 }
 
 /// The Raft log index that a member has applied; `None` if it is down, or another node answers at its address.
-async fn applied_by<W: Dial>(member: (u64, NodeId), address: &str, timeout: Duration) -> Option<u64> {
-    let (world, found) = W::dial(address).await.ok()?;
-    let status = status_of(&mut Client::new(world, found), timeout).await.ok()?;
+async fn applied_by(member: (u64, NodeId), address: &str, timeout: Duration) -> Option<u64> {
+    let (world, found) = dial(address).await.ok()?;
+    let status = status_of(&pinned(world, found), timeout).await.ok()?;
     ((status.cluster, status.node) == member).then_some(status.applied)
 }
 

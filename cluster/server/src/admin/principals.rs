@@ -13,11 +13,11 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::{Admin, POLL, applied_by};
 use crate::Error;
-use crate::members::{Dial, Roster};
+use crate::members::Roster;
 
 const ATTEMPTS: usize = 20;
 
-impl<W: Dial> Admin<W> {
+impl Admin {
     /// All stored principals.
     pub async fn principals(&mut self) -> Result<BTreeMap<String, Principal>, Error> {
         self.records(PRINCIPAL_PREFIX).await
@@ -33,7 +33,7 @@ impl<W: Dial> Admin<W> {
         check_principal_name(name).map_err(Error::Invalid)?;
         self.require(Feature::Principals).await?;
         // The change may revoke the caller's own credential.
-        let roster = Roster::read(&mut self.client, self.timeout).await?;
+        let roster = Roster::read(&self.client, self.timeout).await?;
         for _ in 0..ATTEMPTS {
             let before: Option<Principal> = self.record(&format!("{PRINCIPAL_PREFIX}{name}")).await?;
             let index = before.as_ref().map_or(0, |principal| principal.index);
@@ -55,7 +55,7 @@ impl<W: Dial> Admin<W> {
         for (node, address) in roster.addresses.clone() {
             let member = (roster.cluster, node);
             let applied = async move {
-                while applied_by::<W>(member, &address, timeout).await? < entry {
+                while applied_by(member, &address, timeout).await? < entry {
                     sleep(POLL).await;
                 }
                 Some(())

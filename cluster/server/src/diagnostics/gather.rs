@@ -17,7 +17,6 @@ use tokio::task::JoinSet;
 
 use super::health::{NodeSummary, overview};
 use crate::Error;
-use crate::members::Dial;
 use crate::members::Roster;
 
 /// The default timeout. It allows for the four round trips of a new connection to another continent.
@@ -45,26 +44,26 @@ impl Ask {
 
 /// Idle connections, by node and address. Each belongs to the process that answered when it was made.
 #[derive(Clone)]
-pub struct Connections<W: Dial> {
-    idle: Arc<Mutex<Idle<W>>>,
+pub struct Connections {
+    idle: Arc<Mutex<Idle>>,
     timeout: Duration,
 }
 
-impl<W: Dial> Default for Connections<W> {
+impl Default for Connections {
     fn default() -> Self {
         Self::with_timeout(TIMEOUT)
     }
 }
 
-type Idle<W> = BTreeMap<(NodeId, String), Client<W>>;
+type Idle = BTreeMap<(NodeId, String), Client>;
 
-impl<W: Dial> Connections<W> {
+impl Connections {
     /// A member counts as down if connecting to it, or one query, takes longer than `timeout`.
     pub fn with_timeout(timeout: Duration) -> Self {
         Self { idle: Arc::default(), timeout }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, Idle<W>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, Idle> {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -81,15 +80,16 @@ impl<W: Dial> Connections<W> {
             Some(connection) => connection,
             None => self.in_time(roster.connect(node, self.timeout)).await?,
         };
-        let mut connection = connection.in_keyspace(&ask.keyspace);
-        let query = async { Ok(connection.system_table(&ask.table, ask.key.clone(), self.timeout).await?) };
+        let connection = connection.keyspace(&ask.keyspace);
+        let query =
+            async { Ok(connection.admin().timeout(self.timeout).system_table(&ask.table, ask.key.clone()).await?) };
         let rows = self.in_time(query).await?;
         self.lock().insert(name, connection);
         Ok(rows)
     }
 
     /// The members and their addresses from the metadata, or `fixed` for a cluster without metadata.
-    pub async fn roster(&self, client: &mut Client<W>, fixed: &BTreeMap<NodeId, String>) -> Roster {
+    pub async fn roster(&self, client: &Client, fixed: &BTreeMap<NodeId, String>) -> Roster {
         match Roster::read(client, self.timeout).await {
             Ok(roster) if !roster.addresses.is_empty() => roster,
             _ => Roster { cluster: 0, addresses: fixed.clone() },
@@ -110,26 +110,22 @@ impl<W: Dial> Connections<W> {
 }
 
 /// [`Connections::roster`] with the default timeout.
-pub async fn roster<W: Dial>(client: &mut Client<W>, fixed: &BTreeMap<NodeId, String>) -> Roster {
+pub async fn roster(client: &Client, fixed: &BTreeMap<NodeId, String>) -> Roster {
     Connections::default().roster(client, fixed).await
 }
 
 /// The cluster overview, as seen from the node of `client`.
-pub async fn look<W: Dial>(
-    client: &mut Client<W>,
-    fixed: &BTreeMap<NodeId, String>,
-    connections: &Connections<W>,
-) -> Value {
+pub async fn look(client: &Client, fixed: &BTreeMap<NodeId, String>, connections: &Connections) -> Value {
     let timeout = connections.timeout;
     let roster = connections.roster(client, fixed).await;
-    let partitions = client.system_table("partitions", Bytes::new(), timeout).await.unwrap_or_default();
-    let topology = if roster.cluster == 0 { None } else { client.topology(timeout, true).await.ok() };
+    let partitions = client.admin().timeout(timeout).system_table("partitions", Bytes::new()).await.unwrap_or_default();
+    let topology = if roster.cluster == 0 { None } else { client.admin().timeout(timeout).topology(true).await.ok() };
     let demands = topology.and_then(|topology| Some(Demand::of_writes(&topology.placement()?, topology.keyspaces())));
     overview(&summaries(&roster, connections).await, &partitions, &demands.unwrap_or_default())
 }
 
 /// Every member's summary, or the reason why it gave none.
-pub(super) async fn summaries<W: Dial>(roster: &Roster, connections: &Connections<W>) -> Vec<NodeSummary> {
+pub(super) async fn summaries(roster: &Roster, connections: &Connections) -> Vec<NodeSummary> {
     let summaries = connections.rows_of_all(roster, &Ask::table("summary")).await;
     let seen = summaries.into_iter().map(|(node, rows)| {
         let rows = rows.map_err(|error| error.to_string());

@@ -23,7 +23,7 @@ use stormglass_node::world::NodeId;
 use super::gather::{Connections, summaries};
 use super::health::NodeSummary;
 use crate::Error;
-use crate::members::{Dial, Roster, status_of};
+use crate::members::{Roster, status_of};
 
 /// Whether a node can be stopped.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -52,16 +52,16 @@ struct Cluster<'a> {
 /// # Errors
 ///
 /// The node or an ignored keyspace does not exist, or the node of `client` cannot report the topology.
-pub async fn ok_to_stop<W: Dial>(
-    client: &mut Client<W>,
-    connections: &Connections<W>,
+pub async fn ok_to_stop(
+    client: &Client,
+    connections: &Connections,
     (node, ignored): (NodeId, &[String]),
     timeout: Duration,
 ) -> Result<StopVerdict, Error> {
     // A read through the leader proves that the group has a quorum now.
     let read = Request::Read { prefix: "cluster".to_string(), after: String::new(), stale: false };
-    let metadata_failure = client.metadata(&read, timeout).await.err().map(|failure| failure.message().to_string());
-    let topology = client.topology(timeout, metadata_failure.is_some()).await?;
+    let metadata_failure = client.admin().timeout(timeout).metadata(read).await.err().map(|failure| failure.message);
+    let topology = client.admin().timeout(timeout).topology(metadata_failure.is_some()).await?;
     let Some(placement) = topology.placement() else {
         return Err(Error::Refused(ErrorCode::NoCluster, "the node that was asked belongs to no cluster".to_string()));
     };

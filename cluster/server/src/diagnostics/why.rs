@@ -10,13 +10,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde_json::{Value, json};
-use stormglass_node::client::{Client, Versioned};
-use stormglass_node::coordinator::{Completed, ConsistencyReport, Level, Said};
+use stormglass_node::client::{Client, Detailed};
+use stormglass_node::coordinator::{ConsistencyReport, Level, Said};
 use stormglass_node::world::NodeId;
 
 use super::gather::{Ask, Connections};
 use crate::Error;
-use crate::members::Dial;
 use crate::render::object_of_key;
 
 /// The most reasons reported.
@@ -41,13 +40,13 @@ struct Replica {
 }
 
 /// Reads a key and explains it.
-pub async fn explain<W: Dial>(
-    client: &mut Client<W>,
+pub async fn explain(
+    client: &Client,
     (key, keyspace, level, timeout): (Bytes, String, Option<Level>, Duration),
     fixed: &BTreeMap<NodeId, String>,
-    connections: &Connections<W>,
+    connections: &Connections,
 ) -> Result<Value, Error> {
-    let Completed { result, report } = client.get(key.clone(), level, timeout).await;
+    let Detailed { result, report, .. } = client.entry(&key).level(level).timeout(timeout).detailed().await;
     let Some(report) = report else {
         return Err(result
             .err()
@@ -74,7 +73,7 @@ pub async fn explain<W: Dial>(
     let mut earlier: Vec<Value> = slow.into_values().filter_map(Result::ok).flatten().filter(is_same).collect();
     earlier.sort_by_key(|row| std::cmp::Reverse(row["ended_micros"].as_u64()));
     earlier.truncate(EARLIER_MAX);
-    let catalog = client.system_table("keyspaces", Bytes::new(), timeout).await.unwrap_or_default();
+    let catalog = client.admin().timeout(timeout).system_table("keyspaces", Bytes::new()).await.unwrap_or_default();
     let definition = catalog.into_iter().find(|row| row["keyspace"] == keyspace.as_str()).unwrap_or_default();
     for field in ["kind", "conflict", "replication"] {
         answer.insert(field.to_string(), definition[field].clone());
@@ -82,9 +81,9 @@ pub async fn explain<W: Dial>(
     let mut found = reasons(&report, &replicas, definition["conflict"] == "linearizable");
     found.truncate(REASONS_MAX);
     let outcome = match &result {
-        Ok(Versioned { value: Some(value), .. }) => format!("found, {} bytes", value.len()),
+        Ok(entry) if let Some(value) = entry.value() => format!("found, {} bytes", value.len()),
         Ok(_) => "no value".to_string(),
-        Err(failure) => failure.message().to_string(),
+        Err(failure) => failure.message.clone(),
     };
     let was_sent = !failed_fast(&report);
     let parts = report.answers.iter().map(|(node, said)| {

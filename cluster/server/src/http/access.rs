@@ -15,7 +15,6 @@ use super::connection::Connection;
 use super::endpoint::Endpoint;
 use super::problem::Problem;
 use super::{Served, headers};
-use crate::members::Dial;
 use crate::security::BearerToken;
 
 /// Who may call an endpoint.
@@ -42,7 +41,7 @@ pub(super) struct Identity {
     pub(super) caller: Option<Caller>,
 }
 
-impl<W: Dial> Served<W> {
+impl Served {
     pub(super) fn identify(&self, endpoint: &Endpoint, head: &Parts) -> Result<Identity, Problem> {
         let connection: &Connection = head.extensions.get().expect("every request has its connection");
         let credential = match &self.security {

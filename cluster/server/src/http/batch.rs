@@ -12,12 +12,11 @@ use utoipa::ToSchema;
 
 use super::access::Rule;
 use super::endpoint::{Api, Endpoint, Media};
-use super::input::Input;
+use super::input::{Input, with_write_options};
 use super::parameters::{CONSISTENCY, IDEMPOTENCY_KEY, JSON_VALUES, KEEP_TTL, KEYSPACE, SCHEMA_VERSION, TIMEOUT, TTL};
 use super::problem::Problem;
 use super::response::{Reply, json, json_text};
 use super::{Shared, schemas};
-use crate::members::Dial;
 use crate::parse::{self, one_of};
 use crate::render::{batch_entry_text, batch_write_json, object_of_key};
 
@@ -76,7 +75,7 @@ fn not_null<'de, D: serde::Deserializer<'de>>(input: D) -> Result<Option<String>
     Option::deserialize(input)?.map(Some).ok_or_else(refusal)
 }
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     api.tag = "batches";
     let endpoint = |path, name, summary| {
         let endpoint = Endpoint::new(Method::POST, path, name, summary).takes(&[KEYSPACE, CONSISTENCY, TIMEOUT]);
@@ -94,26 +93,25 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(writes.takes(&[IDEMPOTENCY_KEY, TTL, KEEP_TTL, SCHEMA_VERSION]).body(Media::json::<BatchWrites>()), put);
 }
 
-async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn get(served: Shared, input: Input) -> Reply {
     let keys = each(input.json::<BatchGet>()?.items, |item| one_of("key", item.key, item.key_base64))?;
     served.checked_keyspace(&input, |_| Ok(())).await?;
-    let mut client = input.client(&served);
-    let reads =
-        client.read_batch(&keys, input.level, input.timeout).await.map_err(|it| Problem::of_read(it.into(), None))?;
+    let reads = input.client(&served).get_batch(&keys).level(input.level).await;
+    let reads = reads.map_err(|error| Problem::of_read(error, None))?;
     let items = keys.iter().zip(&reads).map(|(key, read)| batch_entry_text(key, read, input.wants_json_values));
     Ok(json_text(format!("{{\"items\":[{}]}}", Vec::from_iter(items).join(","))))
 }
 
-async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn put(served: Shared, input: Input) -> Reply {
     let puts = each(input.json::<BatchWrites>()?.items, BatchWrite::into_put)?;
     let lacks_context = puts.iter().any(|put| put.is_delete && put.context.is_empty());
     served
         .checked_keyspace(&input, |it| if lacks_context { it.check_delete_without_context() } else { Ok(()) })
         .await?;
-    let written = input.client(&served).put_batch(&puts, input.level, input.timeout).await;
+    let written = with_write_options!(input.client(&served).write_batch(puts.clone()), input).await;
     let written = written.map_err(|failure| Problem::of(failure, None))?;
     if let Some(reused) =
-        written.iter().find_map(|it| it.as_ref().err().filter(|it| it.code() == ErrorCode::IdempotencyKeyReused))
+        written.iter().find_map(|it| it.as_ref().err().filter(|it| it.code == ErrorCode::IdempotencyKeyReused))
     {
         return Err(Problem::of(reused.clone(), None));
     }

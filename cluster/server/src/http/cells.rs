@@ -5,18 +5,17 @@
 
 use axum::http::Method;
 use serde_json::{Value, json};
+use stormglass_client::{Detailed, Written};
 use stormglass_node::cells::{Address, Column, Rows, Selection};
-use stormglass_node::coordinator::Completed;
-use stormglass_node::versioning::Stamp;
 
 use super::endpoint::{Api, Endpoint, Media};
 use super::input::{Input, decoded};
+use super::keys::applied;
 use super::parameters::{COMMON, IN_KEYSPACE, LIMIT, Parameter, RANGE, Shape};
 use super::problem::Problem;
 use super::response::{Reply, json, written};
 use super::{Served, Shared, schemas};
 use crate::admin::Description;
-use crate::members::Dial;
 use crate::parse::{CellFilter, column, column_of_cell, count, deletion, moment, place, timestamp};
 use crate::render::{cell_json, cells_cost_json, place_text, token_text};
 
@@ -36,7 +35,7 @@ const FILTERS: &[Parameter] = &[
     LIMIT,
 ];
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     api.tag = "cells";
     let of_row = |method, name, summary| {
         Endpoint::new(method, "/v1/cells/{keyspace}/{*row}", name, summary).takes(&[IN_KEYSPACE, ROW]).takes(COMMON)
@@ -76,16 +75,16 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     );
 }
 
-async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn get(served: Shared, input: Input) -> Reply {
     read(&served, &input, &Rows::One(input.parameters.bytes("row"))).await
 }
 
-async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn scan(served: Shared, input: Input) -> Reply {
     let (from, until) = input.parameters.range();
     read(&served, &input, &Rows::Between(from, until)).await
 }
 
-async fn read<W: Dial>(served: &Served<W>, input: &Input, rows: &Rows) -> Reply {
+async fn read(served: &Served, input: &Input, rows: &Rows) -> Reply {
     let parameters = &input.parameters;
     let listed = parameters.encoded("column").flat_map(|list| list.split(',')).map(decoded);
     let listed: Vec<String> = listed.collect::<Result<_, _>>().map_err(invalid_column)?;
@@ -108,8 +107,8 @@ async fn read<W: Dial>(served: &Served<W>, input: &Input, rows: &Rows) -> Reply 
     filter.columns = certain().chain(possible.flat_map(|readings| &readings.as_list)).cloned().collect();
     let selection = Selection { limit, ..filter.selection(rows).map_err(Problem::bad_request)? };
     let selection = filter.after.into_iter().fold(selection, Selection::after);
-    let page = input.client(served).cells(&selection, input.level, input.timeout).await;
-    let page = page.result.map_err(|failure| Problem::of_read(failure, None))?;
+    let page = input.client(served).cells(selection).level(input.level).page().await;
+    let page = page.map_err(|failure| Problem::of_read(failure, None))?;
     let cells: Value = page.cells.iter().map(cell_json).collect();
     let after = page.next.as_ref().map(|next| token_text(&next.to_bytes()));
     let mut fields = json!({ "cells": cells, "next": page.next.as_ref().map(place_text), "after": after });
@@ -141,30 +140,26 @@ impl Readings {
     }
 }
 
-async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn put(served: Shared, input: Input) -> Reply {
     let (column, at) = (input.parameters.parsed("column", column_of_cell)?, input.parameters.parsed("at", timestamp)?);
     let keyspace = keyspace_of_write(&served, &input, column.as_ref()).await?;
     let Column { family, qualifier } = column.expect("the endpoint requires a column");
-    let mut client = input.client(&served);
+    let client = input.client(&served);
     let (row, qualifier, now) = (input.parameters.bytes("row"), qualifier.unwrap_or_default(), client.timestamp());
     let address = Address { row, family, qualifier, timestamp: at.unwrap_or(now) };
-    let completed = client.put_cell(&address, input.body.clone(), input.level, input.timeout).await;
+    let completed = client.put_cell(&address, &input.body).level(input.level).detailed().await;
     changed(&input, completed, keyspace.expiry_warning(&address, now))
 }
 
-async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn delete(served: Shared, input: Input) -> Reply {
     let (column, at) = (input.parameters.parsed("column", column)?, input.parameters.parsed("at", timestamp)?);
     let deleted = deletion(input.parameters.bytes("row"), column.clone(), at).map_err(Problem::bad_request)?;
     keyspace_of_write(&served, &input, column.as_ref()).await?;
-    changed(&input, input.client(&served).delete_cells(&deleted, input.level, input.timeout).await, None)
+    changed(&input, input.client(&served).delete_cells(&deleted).level(input.level).detailed().await, None)
 }
 
 /// The keyspace of a write, which must have the column's family. What a read would take as a list is refused.
-async fn keyspace_of_write<W: Dial>(
-    served: &Served<W>,
-    input: &Input,
-    column: Option<&Column>,
-) -> Result<Description, Problem> {
+async fn keyspace_of_write(served: &Served, input: &Input, column: Option<&Column>) -> Result<Description, Problem> {
     let keyspace = served.checked_keyspace(input, |keyspace| keyspace.check_columns(column).map(drop)).await?;
     let listed = input.parameters.encoded("column").find(|encoded| encoded.contains(','));
     let readings = listed.and_then(|encoded| Readings::of(&decoded(encoded).ok()?).ok());
@@ -178,8 +173,7 @@ fn invalid_column(reason: String) -> Problem {
     Problem::bad_request(format!("parameter `column`: {reason}"))
 }
 
-fn changed(input: &Input, Completed { result, report }: Completed<Stamp>, warning: Option<String>) -> Reply {
-    let version = result.map_err(|failure| Problem::of(failure, report.as_ref()))?;
-    let report = report.filter(|_| input.wants_report);
+fn changed(input: &Input, write: Detailed<Written>, warning: Option<String>) -> Reply {
+    let (Written { version, .. }, report) = applied(write, input)?;
     Ok(json(written(&input.parameters.bytes("row"), version, report, warning.into_iter().collect())))
 }

@@ -18,7 +18,8 @@ use axum::response::IntoResponse;
 use bytes::Bytes;
 use hyper::body::Frame;
 use serde_json::Map;
-use stormglass_node::client::{Client, Cursor, Start, Watch};
+use stormglass_client::calls::Feed;
+use stormglass_client::{Cursor, Event, Start, Watch};
 use stormglass_node::outcome::Error;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -33,9 +34,8 @@ use super::problem::Problem;
 use super::response::{Reply, json, link, page};
 use super::{Shared, schemas};
 use crate::admin::feed_json;
-use crate::follow::{self, Event, Follower};
-use crate::members::Dial;
 use crate::parse;
+use crate::parse::feed_start;
 use crate::render::event_json;
 
 const EVENT_STREAM: &str = "text/event-stream";
@@ -54,7 +54,7 @@ const PLACE: &[Parameter] = &[
     TIMEOUT,
 ];
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     api.tag = "changes";
     let path = "/v1/keyspaces/{keyspace}/feed";
     let one = [Media::json::<schemas::Feed>()];
@@ -83,11 +83,11 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     );
 }
 
-async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn get(served: Shared, input: Input) -> Reply {
     Ok(json(feed_json(&input.admin(&served).feed(&input.keyspace).await?)))
 }
 
-async fn enable<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn enable(served: Shared, input: Input) -> Reply {
     let mut admin = input.admin(&served);
     let retention = input.parameters.parsed("retention", parse::retention)?;
     let limit = input.parameters.parsed("max_size", parse::size_limit)?;
@@ -95,7 +95,7 @@ async fn enable<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     committed(&mut admin, &input, entry).await
 }
 
-async fn disable<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn disable(served: Shared, input: Input) -> Reply {
     let mut admin = input.admin(&served);
     let entry = admin.set_feed(&input.keyspace, None).await;
     committed(&mut admin, &input, entry).await
@@ -106,16 +106,16 @@ fn place(input: &Input, last_event: Option<&str>) -> Result<(Start, Option<u16>)
     let cursor = |text: &str| text.parse::<Cursor>().map_err(|error| error.to_string());
     let last_event = last_event.filter(|id| !id.is_empty()).map(cursor).transpose().map_err(Problem::bad_request)?;
     let after = last_event.or(input.parameters.parsed("after", cursor)?);
-    let start = input.parameters.parsed("start", follow::start)?.unwrap_or(Start::Now);
+    let start = input.parameters.parsed("start", feed_start)?.unwrap_or(Start::Now);
     let shard = input.parameters.parsed("shard", |text| text.parse().map_err(|_| format!("invalid shard `{text}`")))?;
     Ok((after.map_or(start, Start::After), shard))
 }
 
 fn not_read(error: Error) -> Problem {
-    Problem::of_read(error.into(), None)
+    Problem::of_read(error, None)
 }
 
-async fn list<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn list(served: Shared, input: Input) -> Reply {
     let (start, shard) = place(&input, None)?;
     if start == Start::AllRows {
         return Err(Problem::bad_request(
@@ -124,11 +124,12 @@ async fn list<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     }
     let is_from_oldest = start == Start::Oldest;
     let mut watch = shard.into_iter().fold(Watch::new(start), Watch::of_shard);
-    let (mut client, limit) = (input.client(&served), input.parameters.page_size()?);
-    let mut events = client.watch(&mut watch, limit, input.timeout).await.map_err(not_read)?;
+    let client = input.client(&served);
+    let limit = input.parameters.page_size()?;
+    let mut events = client.read_feed(&mut watch, limit).await.map_err(not_read)?;
     // The first request only finds the place.
     if is_from_oldest {
-        events = client.watch(&mut watch, limit, input.timeout).await.map_err(not_read)?;
+        events = client.read_feed(&mut watch, limit).await.map_err(not_read)?;
     }
     let after = watch.cursor().map(ToString::to_string).unwrap_or_default();
     let fields = Map::from_iter([
@@ -140,11 +141,11 @@ async fn list<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     Ok(page(fields, "changes", events.changes.into_iter().map(change)))
 }
 
-async fn stream<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn stream(served: Shared, input: Input) -> Reply {
     let (start, shard) = place(&input, single(&input.headers, HeaderName::from_static("last-event-id"))?)?;
-    let (mut follower, mut client) = (Follower::new(start, shard).without_barrier(), input.client(&served));
+    let mut feed = input.client(&served).watch(start).shard(shard).without_barrier();
     // A failure of the first page gets its own status.
-    let first = next_text(&mut follower, &mut client, &input).await.map_err(not_read)?;
+    let first = next_text(&mut feed, &input).await.map_err(not_read)?;
     let (sender, receiver) = mpsc::channel(1);
     let mut stopping = served.stopping.subscribe();
     tokio::spawn(async move {
@@ -152,19 +153,14 @@ async fn stream<W: Dial>(served: Shared<W>, input: Input) -> Reply {
             biased;
             _ = stopping.wait_for(|is_stopping| *is_stopping) => {}
             () = sender.closed() => {}
-            _ = send_events(&sender, first, (follower, client), &input) => {}
+            _ = send_events(&sender, first, feed, &input) => {}
         }
     });
     Ok(([(CONTENT_TYPE, EVENT_STREAM), (CACHE_CONTROL, "no-store")], Body::new(Events(receiver))).into_response())
 }
 
 /// Ends when the client is gone, or when repeating a read does not help.
-async fn send_events<W: Dial>(
-    sender: &mpsc::Sender<String>,
-    mut text: String,
-    (mut follower, mut client): (Follower, Client<W>),
-    input: &Input,
-) -> Option<()> {
+async fn send_events(sender: &mpsc::Sender<String>, mut text: String, mut feed: Feed, input: &Input) -> Option<()> {
     let mut sent = Instant::now();
     let mut failing_since = None;
     loop {
@@ -172,7 +168,7 @@ async fn send_events<W: Dial>(
             sender.send(if text.is_empty() { ":\n\n".to_string() } else { text }).await.ok()?;
             sent = Instant::now();
         }
-        text = match next_text(&mut follower, &mut client, input).await {
+        text = match next_text(&mut feed, input).await {
             Err(error)
                 if error.code.is_caller_error()
                     || failing_since.get_or_insert_with(Instant::now).elapsed() >= OUTAGE_MAX =>
@@ -189,9 +185,10 @@ async fn send_events<W: Dial>(
 }
 
 /// The next page as events. Every change has its own cursor, because a connection can break after any.
-async fn next_text<W: Dial>(follower: &mut Follower, client: &mut Client<W>, input: &Input) -> Result<String, Error> {
-    let (mut cursor, mut text) = (follower.cursor().cloned(), String::new());
-    for event in follower.next(client, input.timeout).await? {
+async fn next_text(feed: &mut Feed, input: &Input) -> Result<String, Error> {
+    let mut cursor = feed.cursor().cloned();
+    let mut text = String::new();
+    for event in feed.page().await? {
         let name = match &event {
             Event::Change(change) => {
                 cursor.iter_mut().for_each(|cursor| cursor.advance(change));

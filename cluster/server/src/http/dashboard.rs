@@ -18,8 +18,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{HeaderName, HeaderValue, Method};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
-use stormglass_node::access::Need;
-use stormglass_node::client::Client;
+use stormglass_node::access::{Credential, Need};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::system::SYSTEM_TABLES;
 use stormglass_node::world::NodeId;
@@ -35,7 +34,6 @@ use super::response::Reply;
 use super::{Shared, schemas};
 use crate::diagnostics;
 use crate::diagnostics::{Ask, Connections, look, roster};
-use crate::members::Dial;
 use crate::render::with_node;
 
 /// How long an overview is cached.
@@ -52,14 +50,14 @@ const PAGE_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'sel
 type Known = Option<(Instant, Arc<String>)>;
 
 /// What the console keeps between requests.
-pub(super) struct Console<W: Dial> {
-    connections: Connections<W>,
+pub(super) struct Console {
+    connections: Connections,
     /// The members, for a cluster with fixed membership.
     fixed: BTreeMap<NodeId, String>,
     seen: Mutex<Known>,
 }
 
-impl<W: Dial> Console<W> {
+impl Console {
     pub(super) fn new(fixed: BTreeMap<NodeId, String>) -> Self {
         Self { connections: Connections::default(), fixed, seen: Mutex::default() }
     }
@@ -72,7 +70,7 @@ const FILES: [(&str, &str, &str, &str); 3] = [
     ("/console.css", "get_style", "text/css; charset=utf-8", include_str!("../../assets/console.css")),
 ];
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     let get = |path, name, summary, media| {
         Endpoint::new(Method::GET, path, name, summary).open_to(Rule::Monitor).returns(200, "OK", [media])
     };
@@ -135,30 +133,31 @@ fn static_file(kind: &'static str, text: &'static str) -> Response {
     (headers, text).into_response()
 }
 
-async fn openapi<W: Dial>(served: Shared<W>, _: Input) -> Reply {
+async fn openapi(served: Shared, _: Input) -> Reply {
     Ok(json_of(served.openapi.get().cloned().unwrap_or_default()))
 }
 
-async fn overview<W: Dial>(served: Shared<W>, _: Input) -> Reply {
+async fn overview(served: Shared, _: Input) -> Reply {
     let console = &served.console;
     let mut seen = console.seen.lock().await;
     if let Some((_, known)) = seen.as_ref().filter(|(at, _)| at.elapsed() < FRESH) {
         return Ok(json_of(known.to_string()));
     }
-    let mut client = Client::within(&served.node);
-    let text = look(&mut client, &console.fixed, &console.connections).await.to_string();
+    let client = served.node.client(Credential::Node.into(), "");
+    let text = look(&client, &console.fixed, &console.connections).await.to_string();
     *seen = Some((Instant::now(), Arc::new(text.clone())));
     Ok(json_of(text))
 }
 
-async fn tables<W: Dial>(_: Shared<W>, _: Input) -> Reply {
+async fn tables(_: Shared, _: Input) -> Reply {
     let rows = SYSTEM_TABLES.iter().map(|(name, about)| json!({ "table": name, "about": about }));
     Ok(json_of(Value::Array(rows.collect()).to_string()))
 }
 
-async fn table<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn table(served: Shared, input: Input) -> Reply {
     let (console, parameters) = (&served.console, &input.parameters);
-    let (mut client, connections) = (input.client(&served), &console.connections);
+    let client = input.client(&served);
+    let connections = &console.connections;
     let table = parameters.text("table")?.unwrap_or_default();
     let ask = Ask { table, key: parameters.bytes("key"), keyspace: input.keyspace.clone() };
     if ask.table != "explain" && !(ask.key.is_empty() && ask.keyspace.is_empty()) {
@@ -166,13 +165,13 @@ async fn table<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     }
     let of = parameters.text("node")?;
     let Some(of) = of else {
-        let rows = client.system_table(&ask.table, ask.key, input.timeout).await;
+        let rows = client.admin().system_table(&ask.table, ask.key).await;
         let rows = rows.map_err(|failure| Problem::of_read(failure, None))?;
         return Ok(json_of(Value::Array(rows).to_string()));
     };
     // The other nodes answer this node, not the caller.
     served.authorize(&input.identity, Need::of_table(&ask.table, &ask.keyspace), "get_system_table")?;
-    let mut nodes = roster(&mut client, &console.fixed).await;
+    let mut nodes = roster(&client, &console.fixed).await;
     if of != "all" {
         nodes.addresses.retain(|node, _| node.to_string() == of);
         if nodes.addresses.is_empty() {
@@ -192,14 +191,15 @@ async fn table<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     Ok(json_of(Value::Array(rows).to_string()))
 }
 
-async fn explain<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let (mut client, console) = (input.client(&served), &served.console);
+async fn explain(served: Shared, input: Input) -> Reply {
+    let client = input.client(&served);
+    let console = &served.console;
     let asked = (input.parameters.bytes("key"), input.keyspace.clone(), input.level, input.timeout);
-    let answer = diagnostics::explain(&mut client, asked, &console.fixed, &console.connections).await;
+    let answer = diagnostics::explain(&client, asked, &console.fixed, &console.connections).await;
     Ok(json_of(answer?.to_string()))
 }
 
-async fn metrics<W: Dial>(served: Shared<W>, _: Input) -> Reply {
+async fn metrics(served: Shared, _: Input) -> Reply {
     let vitals = served.node.vitals(PATIENCE).await;
     let text = crate::metrics::text(
         crate::metrics::of(
@@ -215,12 +215,12 @@ async fn metrics<W: Dial>(served: Shared<W>, _: Input) -> Reply {
 }
 
 /// Liveness: succeeds whenever the process responds.
-async fn health<W: Dial>(_: Shared<W>, _: Input) -> Reply {
+async fn health(_: Shared, _: Input) -> Reply {
     Ok(json_of(json!({ "status": "ok" }).to_string()))
 }
 
 /// Readiness: whether the node serves its replicas and can write. A load balancer should route around it until then.
-async fn ready<W: Dial>(served: Shared<W>, _: Input) -> Reply {
+async fn ready(served: Shared, _: Input) -> Reply {
     // The endpoint is public, and the reason describes the cluster.
     let hidden = served.security.as_ref().map(|_| "the node is not ready; `stormglass health` says why".to_string());
     let ready = served.node.check_ready(PATIENCE).await;
@@ -228,13 +228,14 @@ async fn ready<W: Dial>(served: Shared<W>, _: Input) -> Reply {
     Ok(json_of(json!({ "can_write": true }).to_string()))
 }
 
-async fn ok_to_stop<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn ok_to_stop(served: Shared, input: Input) -> Reply {
     let node = input.parameters.parsed("node", |text| text.parse::<NodeId>().map_err(|error| error.to_string()))?;
     let node = node.ok_or_else(|| Problem::bad_request("the path names no node"))?;
     let ignored: Result<Vec<String>, _> = input.parameters.encoded("ignore_keyspace").map(decoded).collect();
     let ignored = ignored.map_err(|reason| Problem::bad_request(format!("parameter `ignore_keyspace`: {reason}")))?;
-    let (mut client, connections) = (Client::within(&served.node), &served.console.connections);
-    let verdict = diagnostics::ok_to_stop(&mut client, connections, (node, &ignored), input.timeout).await?;
+    let client = served.node.client(Credential::Node.into(), "");
+    let connections = &served.console.connections;
+    let verdict = diagnostics::ok_to_stop(&client, connections, (node, &ignored), input.timeout).await?;
     if !verdict.ok_to_stop {
         let detail = format!("{node} cannot be stopped now: {}", verdict.reasons.join("; "));
         return Err(Problem::new(ErrorCode::InvalidState, detail));

@@ -21,7 +21,6 @@ use super::problem::Problem;
 use super::response::{Reply, json};
 use super::{Shared, schemas};
 use crate::admin::{schema, unique_index_json};
-use crate::members::Dial;
 use crate::render::migration_json;
 
 const INDEX: Parameter = Parameter::path("index", "The index's name.");
@@ -62,7 +61,7 @@ struct NewMigration {
     changes: Box<RawValue>,
 }
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     api.tag = "indexes";
     let path = "/v1/keyspaces/{keyspace}/indexes";
     let all = [Media::json::<schemas::Indexes>()];
@@ -125,7 +124,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     );
 }
 
-async fn list_indexes<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn list_indexes(served: Shared, input: Input) -> Reply {
     let mut admin = input.admin(&served);
     let (states, away) = admin.indexes(&input.keyspace).await?;
     let mut indexes = Vec::new();
@@ -136,7 +135,7 @@ async fn list_indexes<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     Ok(json(json!({ "indexes": indexes, "unreachable": away })))
 }
 
-async fn get_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn get_index(served: Shared, input: Input) -> Reply {
     let name = input.parameters.text("index")?.unwrap_or_default();
     let (indexes, _) = input.admin(&served).indexes(&input.keyspace).await?;
     let index = indexes.iter().find(|index| index.name == name).ok_or_else(|| {
@@ -146,7 +145,7 @@ async fn get_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     Ok(json(unique_index_json(index, input.admin(&served).uniqueness(&input.keyspace, &name).await?.as_ref())))
 }
 
-async fn create_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn create_index(served: Shared, input: Input) -> Reply {
     let NewIndex { name, on, range, each, unique } = input.json()?;
     let paths = match on {
         IndexPaths::One(path) => vec![path],
@@ -168,7 +167,7 @@ async fn create_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     Ok(created(committed(&mut admin, &input, entry).await?, &[&input.keyspace, "indexes", &name]))
 }
 
-async fn drop_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn drop_index(served: Shared, input: Input) -> Reply {
     let name = input.parameters.text("index")?.unwrap_or_default();
     let dropped = commit(&served, &input, Command::DropIndex { keyspace: input.keyspace.clone(), name }).await;
     // Here the index is the resource, and not a parameter of a query.
@@ -178,7 +177,7 @@ async fn drop_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     })
 }
 
-async fn get_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn get_schema(served: Shared, input: Input) -> Reply {
     let mut admin = input.admin(&served);
     let name = &input.keyspace;
     let Some(KeyspaceSchema { refuses, text, .. }) = admin.record(&format!("schema/{name}")).await? else {
@@ -188,17 +187,17 @@ async fn get_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     Ok(json(json!({ "refuses": refuses, "schema": text })))
 }
 
-async fn set_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn set_schema(served: Shared, input: Input) -> Reply {
     let refuses = input.parameters.parsed("refuse", crate::parse::boolean)?.unwrap_or(true);
     let schema = schema(input.body.to_vec(), refuses).map_err(Problem::bad_request)?;
     commit(&served, &input, Command::SetSchema { keyspace: input.keyspace.clone(), schema: Some(schema) }).await
 }
 
-async fn remove_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn remove_schema(served: Shared, input: Input) -> Reply {
     commit(&served, &input, Command::SetSchema { keyspace: input.keyspace.clone(), schema: None }).await
 }
 
-async fn get_migration<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn get_migration(served: Shared, input: Input) -> Reply {
     let none = || Problem::new(ErrorCode::NotFound, format!("keyspace `{}` has no open migration", input.keyspace));
     let (state, mut report) = input.admin(&served).migration(&input.keyspace).await?.ok_or_else(none)?;
     // The other nodes answered this node, which may see every key.
@@ -208,13 +207,13 @@ async fn get_migration<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     Ok(json(migration_json(&state, report.as_ref())))
 }
 
-async fn begin<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn begin(served: Shared, input: Input) -> Reply {
     let NewMigration { changes } = input.json()?;
     let changes = Reshape::read(changes.get()).map_err(Problem::bad_request)?;
     migrate(served, input, MigrationStep::Begin { changes }).await
 }
 
-async fn migrate<W: Dial>(served: Shared<W>, input: Input, step: MigrationStep) -> Reply {
+async fn migrate(served: Shared, input: Input, step: MigrationStep) -> Reply {
     let mut admin = input.admin(&served);
     let entry = admin.migrate(&input.keyspace, step).await;
     committed(&mut admin, &input, entry).await

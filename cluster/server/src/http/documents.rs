@@ -5,16 +5,14 @@ use axum::http::header::{ETAG, LOCATION};
 use axum::http::{HeaderName, Method, StatusCode};
 use axum::response::IntoResponse;
 use bytes::Bytes;
-use stormglass_node::client::{Changed, Client, Condition, Item, Patched, Requirement};
-use stormglass_node::coordinator::{Completed, Failure};
+use stormglass_client::{Condition, Item, Requirement, Updated, Written};
 use stormglass_node::documents::{DocumentError, Patch, check};
-use tokio::time::Instant;
 
-use super::conditions::{Preconditions, differs};
+use super::conditions::Preconditions;
 use super::endpoint::{Api, Endpoint, Media};
 use super::headers::media_type;
-use super::input::Input;
-use super::keys::{change, overtaken, read};
+use super::input::{Input, with_write_options};
+use super::keys::{applied, change, read, write_as_read};
 use super::parameters::{
     COMMON, CONDITIONS, IDEMPOTENCY_KEY, IF_MATCH, IN_KEYSPACE, KEEP_TTL, KEY, SCHEMA_VERSION, TTL,
 };
@@ -23,23 +21,22 @@ use super::response::{JSON, Reply, etag, header, json, segment, written};
 use super::transactions::write_once;
 use super::{Shared, schemas};
 use crate::admin::Description;
-use crate::members::Dial;
 use crate::render::patch_cost_json;
 
 const OPERATIONS: &str = "application/json-patch+json";
 
 const MERGE: &str = "application/merge-patch+json";
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     api.tag = "documents";
     let of_all =
         |method, name, summary| Endpoint::new(method, "/v1/documents/{keyspace}", name, summary).takes(&[IN_KEYSPACE]);
     let of_one = |method, name, summary| {
         Endpoint::new(method, "/v1/documents/{keyspace}/{*key}", name, summary).takes(&[IN_KEYSPACE, KEY]).takes(COMMON)
     };
-    let applied = || [Media::json::<schemas::Written>()];
+    let when_applied = || [Media::json::<schemas::Written>()];
     let write = |method, name, summary| {
-        of_one(method, name, summary).takes(&[IDEMPOTENCY_KEY]).returns(200, "Applied.", applied())
+        of_one(method, name, summary).takes(&[IDEMPOTENCY_KEY]).returns(200, "Applied.", when_applied())
     };
     api.add(
         of_one(Method::GET, "get_document", "Read a document as it was written")
@@ -72,30 +69,30 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
             .takes(COMMON)
             .takes(&[IDEMPOTENCY_KEY, SCHEMA_VERSION, TTL, KEEP_TTL])
             .body(Media::any_json())
-            .returns(201, "Stored, at the path in `Location`.", applied()),
+            .returns(201, "Stored, at the path in `Location`.", when_applied()),
         post,
     );
 }
 
-async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn get(served: Shared, input: Input) -> Reply {
     served.checked_keyspace(&input, Description::check_documents).await?;
     read(&served, &input, Some(JSON)).await
 }
 
-async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn put(served: Shared, input: Input) -> Reply {
     check(&input.body).map_err(refused)?;
     served.checked_keyspace(&input, Description::check_documents).await?;
     change(&served, &input, Some(input.body.clone())).await
 }
 
-async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn delete(served: Shared, input: Input) -> Reply {
     served.checked_keyspace(&input, Description::check_documents).await?;
     change(&served, &input, None).await
 }
 
-async fn post<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn post(served: Shared, input: Input) -> Reply {
     check(&input.body).map_err(refused)?;
-    let (key, mut client) = (Bytes::from(served.new_identity()), input.client(&served));
+    let key = Bytes::from(served.new_identity());
     let created = |key: &Bytes, version, report, warnings| {
         let place = header(&format!("/v1/documents/{}/{}", segment(input.keyspace.as_bytes()), segment(key)));
         let fields = written(key, version, report, warnings);
@@ -106,15 +103,12 @@ async fn post<W: Dial>(served: Shared<W>, input: Input) -> Reply {
         let (version, item) = Box::pin(write_once(&served, &input, item, &Preconditions::of(&input.headers)?)).await?;
         return created(&item.key, version, None, item.warnings);
     }
-    let Completed { result, report } =
-        client.put_if(key.clone(), input.body.clone(), Condition::Absent, input.level, input.timeout).await;
-    match result.map_err(|failure| Problem::of(failure, report.as_ref()))? {
-        Changed::Made(version) => created(&key, version, report.filter(|_| input.wants_report), client.take_warnings()),
-        Changed::Differs(current) => Err(differs(&current, None)),
-    }
+    let write = with_write_options!(input.client(&served).write(key.clone(), Some(input.body.clone())), input);
+    let (Written { version, warnings, .. }, report) = applied(write.if_absent().detailed().await, &input)?;
+    created(&key, version, report, warnings)
 }
 
-async fn patch<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn patch(served: Shared, input: Input) -> Reply {
     let patch = match media_type(&input.headers)?.as_str() {
         OPERATIONS => Patch::Operations(input.body.clone()),
         MERGE => Patch::Merge(input.body.clone()),
@@ -126,12 +120,11 @@ async fn patch<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     };
     let (key, preconditions) = (input.parameters.bytes("key"), Preconditions::of(&input.headers)?);
     served.checked_keyspace(&input, Description::check_documents).await?;
-    let mut client = input.client(&served);
-    let Completed { result, report } = match preconditions.as_condition() {
-        Some(Condition::Version(version)) => {
-            client.patch(key.clone(), &patch, Some(version), input.level, input.timeout).await
-        }
-        _ if preconditions.is_empty() => client.patch(key.clone(), &patch, None, input.level, input.timeout).await,
+    let client = input.client(&served);
+    let update = with_write_options!(client.patch(&key, patch.clone()), input);
+    let patched = match preconditions.as_condition() {
+        Some(Condition::Version(version)) => update.if_version(version).detailed().await,
+        _ if preconditions.is_empty() => update.detailed().await,
         _ if input.idempotency_key.is_some() => {
             let item = Item::patch(&input.keyspace, key.clone(), patch.clone());
             let (version, item) = Box::pin(write_once(&served, &input, item, &preconditions)).await?;
@@ -139,49 +132,20 @@ async fn patch<W: Dial>(served: Shared<W>, input: Input) -> Reply {
             fields.insert("cost".to_string(), patch_cost_json(&patch, &item.value.unwrap_or_default(), 0));
             return Ok(([(ETAG, etag(version))], json(fields)).into_response());
         }
-        _ => patch_as_read(&mut client, (&key, &patch), &preconditions, &input).await,
+        _ => {
+            // A JSON Patch never creates a document, so `*` need not hold it to one version.
+            let needs_version = !(preconditions.is_existence() && matches!(patch, Patch::Operations(_)));
+            let attempt = |version, left| match version {
+                Some(version) if needs_version => update.clone().if_version(version).timeout(left).detailed(),
+                _ => update.clone().timeout(left).detailed(),
+            };
+            write_as_read(&client, &key, &input, |current| preconditions.matches(current), attempt).await?
+        }
     };
-    let patched = result.map_err(|failure| Problem::of(failure, report.as_ref()))?;
-    let report = report.filter(|_| input.wants_report);
-    match patched {
-        Patched::Made { version, document, begun_again } => {
-            let mut fields = written(&key, version, report, client.take_warnings());
-            fields.insert("cost".to_string(), patch_cost_json(&patch, &document, begun_again));
-            Ok(([(ETAG, etag(version))], json(fields)).into_response())
-        }
-        Patched::Differs(current) => Err(differs(&current, report.as_ref())),
-        Patched::Refused(error) => Err(refused(error)),
-    }
-}
-
-/// Reads a document, evaluates `If-Match`, and patches the version that was read.
-async fn patch_as_read<W: Dial>(
-    client: &mut Client<W>,
-    (key, patch): (&Bytes, &Patch),
-    preconditions: &Preconditions,
-    input: &Input,
-) -> Completed<Patched> {
-    let started = Instant::now();
-    let Completed { result, mut report } = client.get(key.clone(), input.level, input.timeout).await;
-    let mut current = match result {
-        Ok(current) => current,
-        Err(failure) => return Completed { result: Err(Failure { unknown: false, ..failure }), report },
-    };
-    // A JSON Patch never creates a document, so `*` need not hold it to one version.
-    let needs_version = !(preconditions.is_existence() && matches!(patch, Patch::Operations(_)));
-    while preconditions.matches(&current) {
-        let left = input.timeout.saturating_sub(started.elapsed());
-        if left.is_zero() {
-            return Completed { result: Err(overtaken()), report };
-        }
-        let patched =
-            client.patch(key.clone(), patch, current.version.filter(|_| needs_version), input.level, left).await;
-        match patched.result {
-            Ok(Patched::Differs(other)) => (current, report) = (other, patched.report),
-            _ => return patched,
-        }
-    }
-    Completed { result: Ok(Patched::Differs(current)), report }
+    let (Updated { version, value, warnings, retries, .. }, report) = applied(patched, &input)?;
+    let mut fields = written(&key, version, report, warnings);
+    fields.insert("cost".to_string(), patch_cost_json(&patch, &value, retries));
+    Ok(([(ETAG, etag(version))], json(fields)).into_response())
 }
 
 pub(super) fn refused(error: DocumentError) -> Problem {

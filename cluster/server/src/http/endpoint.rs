@@ -28,7 +28,6 @@ use super::input::Input;
 use super::parameters::{IDEMPOTENCY_KEY, Parameter, Place};
 use super::response::{JSON, OCTETS, Reply};
 use super::{Shared, idempotency, schemas};
-use crate::members::Dial;
 
 /// The name of the security scheme in the OpenAPI document.
 const BEARER: &str = "token";
@@ -175,11 +174,11 @@ impl Endpoint {
 }
 
 /// Executes the requests of one endpoint.
-pub(super) type Handler<W> = dyn Fn(Shared<W>, Input) -> BoxFuture<'static, Reply> + Send + Sync;
+pub(super) type Handler = dyn Fn(Shared, Input) -> BoxFuture<'static, Reply> + Send + Sync;
 
 /// Collects the routes and their descriptions.
-pub(super) struct Api<W: Dial> {
-    served: Shared<W>,
+pub(super) struct Api {
+    served: Shared,
     router: Router,
     paths: Paths,
     components: Vec<(String, RefOr<Schema>)>,
@@ -187,21 +186,21 @@ pub(super) struct Api<W: Dial> {
     pub(super) tag: &'static str,
 }
 
-impl<W: Dial> Api<W> {
-    pub(super) fn new(served: Shared<W>) -> Self {
+impl Api {
+    pub(super) fn new(served: Shared) -> Self {
         Self { served, router: Router::new(), paths: Paths::new(), components: Vec::new(), tag: "" }
     }
 
     pub(super) fn add<F: Future<Output = Reply> + Send + 'static>(
         &mut self,
         endpoint: Endpoint,
-        handler: impl Fn(Shared<W>, Input) -> F + Copy + Send + Sync + 'static,
+        handler: impl Fn(Shared, Input) -> F + Copy + Send + Sync + 'static,
     ) {
         self.route(endpoint, Arc::new(move |served, input| Box::pin(handler(served, input))));
     }
 
     /// All routes have one type, so that what they share is compiled once.
-    fn route(&mut self, endpoint: Endpoint, handler: Arc<Handler<W>>) {
+    fn route(&mut self, endpoint: Endpoint, handler: Arc<Handler>) {
         self.describe(&endpoint);
         let filter = MethodFilter::try_from(endpoint.method.clone()).expect("endpoints use standard methods");
         let path = endpoint.path;

@@ -12,7 +12,6 @@ use super::headers::single;
 use super::input::Input;
 use super::problem::Problem;
 use super::{Served, Shared};
-use crate::members::Dial;
 
 const KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
@@ -23,12 +22,7 @@ pub(super) fn is_asked(endpoint: &Endpoint, input: &Input) -> bool {
 }
 
 /// Handles a request that has the header.
-pub(super) async fn serve<W: Dial>(
-    endpoint: &Endpoint,
-    served: Shared<W>,
-    mut input: Input,
-    handler: &Handler<W>,
-) -> Response {
+pub(super) async fn serve(endpoint: &Endpoint, served: Shared, mut input: Input, handler: &Handler) -> Response {
     input.idempotency_key = match honoured_key(endpoint, &served, &input).await {
         Ok(key) => Some(key),
         Err(problem) => return problem.into_response(),
@@ -36,7 +30,7 @@ pub(super) async fn serve<W: Dial>(
     ([(HONOURED, "honoured")], handler(served, input).await).into_response()
 }
 
-async fn honoured_key<W: Dial>(endpoint: &Endpoint, served: &Served<W>, input: &Input) -> Result<Bytes, Problem> {
+async fn honoured_key(endpoint: &Endpoint, served: &Served, input: &Input) -> Result<Bytes, Problem> {
     let refused =
         |reason: &str| Problem::new(ErrorCode::UnsupportedOperation, format!("{reason}; leave the header out"));
     if !endpoint.takes_idempotency_key() {

@@ -29,7 +29,6 @@ use super::parameters::{Place, Shape};
 use super::problem::Problem;
 use super::{Served, headers};
 use crate::admin::Admin;
-use crate::members::Dial;
 use crate::parse;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -49,9 +48,9 @@ pub(super) struct Input {
     pub(super) timeout: Duration,
     /// Whether the response includes the consistency report.
     pub(super) wants_report: bool,
-    schema_version: Option<u32>,
-    expiry: Option<Expiry>,
-    keeps_expiry: bool,
+    pub(super) schema_version: Option<u32>,
+    pub(super) expiry: Option<Expiry>,
+    pub(super) keeps_expiry: bool,
     /// Set if it is honoured.
     pub(super) idempotency_key: Option<Bytes>,
     /// Whether values that are JSON are returned as such, instead of as strings.
@@ -61,12 +60,22 @@ pub(super) struct Input {
     _memory: Option<OwnedSemaphorePermit>,
 }
 
+/// Gives a write the options of an [`Input`]. The calls of the client share these methods, but no trait.
+macro_rules! with_write_options {
+    ($call:expr, $input:expr) => {
+        $call
+            .level($input.level)
+            .expiry($input.expiry)
+            .keep_ttl($input.keeps_expiry)
+            .schema_version($input.schema_version)
+            .set_idempotency_key($input.idempotency_key.clone())
+    };
+}
+
+pub(super) use with_write_options;
+
 impl Input {
-    pub(super) async fn read<W: Dial>(
-        endpoint: &Endpoint,
-        request: Request,
-        served: &Served<W>,
-    ) -> Result<Self, Problem> {
+    pub(super) async fn read(endpoint: &Endpoint, request: Request, served: &Served) -> Result<Self, Problem> {
         let (head, body) = request.into_parts();
         if head.extensions.get().is_some_and(|connection: &Connection| connection.is_in_reserve) && !endpoint.is_probe {
             return Err(Problem::new(
@@ -117,24 +126,18 @@ impl Input {
     }
 
     /// A client for the keyspace. It has no session: HTTP clients state what they have seen in their own headers.
-    pub(super) fn client<W: Dial>(&self, served: &Served<W>) -> Client<W> {
-        let mut client = Client::within_for(&served.node, self.identity.origin.clone());
-        client = client.in_keyspace(&self.keyspace).without_session();
-        client.set_schema_version(self.schema_version);
-        client.set_expiry(self.expiry);
-        client.set_keeps_expiry(self.keeps_expiry);
-        client.set_idempotency_key(self.idempotency_key.clone());
-        client
+    pub(super) fn client(&self, served: &Served) -> Client {
+        served.node.client(self.identity.origin.clone(), &self.keyspace).with_timeout(self.timeout)
     }
 
-    /// Gives an item of a transaction the options that `client` gives a write.
+    /// Gives an item of a transaction the options of this request.
     pub(super) fn with_options(&self, item: Item) -> Item {
         let item = item.at_level(self.level).with_schema_version(self.schema_version);
         item.with_expiry(self.expiry).with_kept_expiry(self.keeps_expiry)
     }
 
-    pub(super) fn admin<W: Dial>(&self, served: &Served<W>) -> Admin<W> {
-        Admin::new(Client::within_for(&served.node, self.identity.origin.clone()), self.timeout)
+    pub(super) fn admin(&self, served: &Served) -> Admin {
+        Admin::new(served.node.client(self.identity.origin.clone(), ""), self.timeout)
     }
 
     /// The body as a JSON object. Serde would also take an array, as the fields in their order.

@@ -3,22 +3,25 @@
 //! With `Accept: application/json`, a value is returned as `stormglass get --json` prints it. A key with several siblings returns 300, with
 //! all of them and a causal context. A write that sends this context in `Stormglass-Context` replaces them.
 
+use std::time::Duration;
+
 use axum::body::Body;
 use axum::http::header::{ACCEPT_RANGES, CONTENT_TYPE, ETAG, VARY};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::IntoResponse;
 use bytes::Bytes;
 
-use stormglass_node::client::{Changed, Client, Condition, Entry, Item, Rows, Search, Values, Versioned};
-use stormglass_node::coordinator::{Completed, Failure, FailureKind};
+use stormglass_client::{
+    Client, Condition, ConsistencyReport, Detailed, Error, ErrorCode, Item, Rows, Search, Stamp, Versioned, Written,
+};
 use stormglass_node::documents::check;
-use stormglass_node::outcome::ErrorCode;
 use tokio::time::Instant;
 
 use super::conditions::{Preconditions, differs};
+use super::documents::refused;
 use super::endpoint::{Api, Endpoint, Media};
 use super::headers::{prefers_json, single};
-use super::input::Input;
+use super::input::{Input, with_write_options};
 use super::parameters::{
     COMMON, CONDITIONS, CONSISTENCY, CONTEXT, IDEMPOTENCY_KEY, JSON_VALUES, KEEP_TTL, KEY, KEYSPACE, PAGING, RANGE,
     TIMEOUT, TTL,
@@ -30,7 +33,6 @@ use super::response::{
 use super::transactions::write_once;
 use super::{Served, Shared, schemas};
 use crate::admin::Description;
-use crate::members::Dial;
 use crate::parse::{context, token};
 use crate::render::{context_text, fields_json, read_fields, report_json, row_json, time_text, with_expiry};
 
@@ -43,7 +45,7 @@ const CONTEXT_HEADER: HeaderName = HeaderName::from_static("stormglass-context")
 /// Carries the time at which a value with a TTL expires.
 const EXPIRES_HEADER: HeaderName = HeaderName::from_static("stormglass-expires");
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     api.tag = "keys";
     let of_key = |method, name, summary| {
         Endpoint::new(method, "/v1/keys/{*key}", name, summary).takes(&[KEY, KEYSPACE]).takes(COMMON).takes(CONDITIONS)
@@ -76,20 +78,18 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     );
 }
 
-async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn get(served: Shared, input: Input) -> Reply {
     let media_type = (!prefers_json(&input.headers) && !input.wants_json_values).then_some(OCTETS);
     Ok(([(VARY, "Accept")], read(&served, &input, media_type).await).into_response())
 }
 
 /// Reads a key and returns its value with this media type, or without one as the fields of `get --json`.
-pub(super) async fn read<W: Dial>(served: &Served<W>, input: &Input, media_type: Option<&'static str>) -> Reply {
+pub(super) async fn read(served: &Served, input: &Input, media_type: Option<&'static str>) -> Reply {
     let key = input.parameters.bytes("key");
     let preconditions = Preconditions::of(&input.headers)?;
-    let mut client = input.client(served);
-    let Completed { result, report } = client.read(key.clone(), input.level, input.timeout).await.into();
-    let entry: Entry = result.map_err(|failure| Problem::of_read(failure, report.as_ref()))?;
-    let expires = entry.expires;
-    let read = Values::from(entry);
+    let Detailed { result, report, .. } = input.client(served).entry(&key).level(input.level).detailed().await;
+    let read = result.map_err(|error| Problem::of_read(error, report.as_ref()))?;
+    let expires = read.expires;
     let report = report.filter(|_| input.wants_report);
     let mut headers = HeaderMap::from_iter([(ACCEPT_RANGES, HeaderValue::from_static("none"))]);
     headers.extend(read.version.map(|version| (ETAG, etag(version))));
@@ -126,25 +126,25 @@ pub(super) async fn read<W: Dial>(served: &Served<W>, input: &Input, media_type:
     Ok((headers, Body::from(value)).into_response())
 }
 
-async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn put(served: Shared, input: Input) -> Reply {
     change(&served, &input, Some(input.body.clone())).await
 }
 
-async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn delete(served: Shared, input: Input) -> Reply {
     if input.headers.get(CONTEXT_HEADER).is_none_or(HeaderValue::is_empty) {
         served.checked_keyspace(&input, Description::check_delete_without_context).await?;
     }
     change(&served, &input, None).await
 }
 
-async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn scan(served: Shared, input: Input) -> Reply {
     let parameters = &input.parameters;
     let (from, until) = parameters.range();
     let is_descending = parameters.switch("reverse")?;
     let search = Search::keys(from, until).descending(is_descending);
     let after = parameters.parsed("after", token)?.unwrap_or_default();
-    let found = input.client(&served).search(&search, after, parameters.page_size()?, input.level, input.timeout).await;
-    let Rows { rows, next, .. } = found.result.map_err(|error| Problem::of_read(error.into(), None))?;
+    let scan = input.client(&served).search(search).level(input.level).after(after).page_size(parameters.page_size()?);
+    let Rows { rows, next, .. } = scan.page().await.map_err(|error| Problem::of_read(error, None))?;
     let mut fields = continuation(&input.uri, next.as_ref());
     // Released clients may take the next key from this URL.
     fields.extend(
@@ -154,22 +154,19 @@ async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 }
 
 /// Writes or deletes a key, subject to the request's conditional headers.
-pub(super) async fn change<W: Dial>(served: &Served<W>, input: &Input, value: Option<Bytes>) -> Reply {
-    let mut client = input.client(served);
+pub(super) async fn change(served: &Served, input: &Input, value: Option<Bytes>) -> Reply {
+    let client = input.client(served);
     let key = input.parameters.bytes("key");
     let knowing = single(&input.headers, CONTEXT_HEADER)?.map(context).transpose().map_err(Problem::bad_request)?;
     let preconditions = Preconditions::of(&input.headers)?;
-    let Completed { result, report } = if preconditions.is_empty() {
-        let knowing = knowing.unwrap_or_default();
-        let written = match value {
-            Some(value) => client.put_knowing(key.clone(), value, knowing, input.level, input.timeout).await,
-            None => client.delete_knowing(key.clone(), knowing, input.level, input.timeout).await,
-        };
-        Completed { result: written.result.map(Changed::Made), report: written.report }
+    let write = with_write_options!(client.write(key.clone(), value.clone()), input);
+    let changed = if preconditions.is_empty() {
+        // The keyspace has been checked for a delete without a context.
+        write.context(knowing.unwrap_or_default()).detailed().await
     } else if knowing.is_some() {
         return Err(Problem::bad_request("a conditional header cannot be combined with Stormglass-Context"));
     } else if let Some(condition) = preconditions.as_condition() {
-        client.put_or_delete_if(key.clone(), value, condition, input.level, input.timeout).await
+        write.condition(condition).detailed().await
     } else if input.idempotency_key.is_some() {
         let item = match value {
             Some(value) => Item::put(&input.keyspace, key.clone(), value),
@@ -178,47 +175,55 @@ pub(super) async fn change<W: Dial>(served: &Served<W>, input: &Input, value: Op
         let (version, item) = Box::pin(write_once(served, input, item, &preconditions)).await?;
         return Ok(([(ETAG, etag(version))], json(written(&key, version, None, item.warnings))).into_response());
     } else {
-        change_as_read(&mut client, (&key, value), &preconditions, input).await
+        let holds = |current: &Versioned| preconditions.matches(current) && preconditions.none_matches(current);
+        let attempt = |version: Option<Stamp>, left| {
+            write.clone().condition(version.map_or(Condition::Absent, Condition::Version)).timeout(left).detailed()
+        };
+        write_as_read(&client, &key, input, holds, attempt).await?
     };
-    let changed = result.map_err(|failure| Problem::of(failure, report.as_ref()))?;
-    let report = report.filter(|_| input.wants_report);
-    match changed {
-        Changed::Made(version) => {
-            Ok(([(ETAG, etag(version))], json(written(&key, version, report, client.take_warnings()))).into_response())
-        }
-        Changed::Differs(current) => Err(differs(&current, report.as_ref())),
-    }
+    let (Written { version, warnings, .. }, report) = applied(changed, input)?;
+    Ok(([(ETAG, etag(version))], json(written(&key, version, report, warnings))).into_response())
 }
 
-/// Reads a key, evaluates the preconditions, and writes on condition that the key is unchanged.
-async fn change_as_read<W: Dial>(
-    client: &mut Client<W>,
-    (key, value): (&Bytes, Option<Bytes>),
-    preconditions: &Preconditions,
+/// The result of a write, with its report if that was asked for.
+pub(super) fn applied<T>(write: Detailed<T>, input: &Input) -> Result<(T, Option<ConsistencyReport>), Problem> {
+    let Detailed { result, report, current, inapplicable, .. } = write;
+    if let Some(current) = current {
+        return Err(differs_in(input, &current, report));
+    }
+    if let Some(error) = inapplicable {
+        return Err(refused(error));
+    }
+    let result = result.map_err(|error| Problem::of(error, report.as_ref()))?;
+    Ok((result, if input.wants_report { report } else { None }))
+}
+
+fn differs_in(input: &Input, current: &Versioned, report: Option<ConsistencyReport>) -> Problem {
+    differs(current, if input.wants_report { report.as_ref() } else { None })
+}
+
+/// Reads a key, and while a precondition `holds`, makes an `attempt` on the version that it has seen, with the time that is left.
+pub(super) async fn write_as_read<T, F: Future<Output = Detailed<T>>>(
+    client: &Client,
+    key: &Bytes,
     input: &Input,
-) -> Completed<Changed> {
+    holds: impl Fn(&Versioned) -> bool,
+    attempt: impl Fn(Option<Stamp>, Duration) -> F,
+) -> Result<Detailed<T>, Problem> {
     let started = Instant::now();
-    let Completed { result, mut report } = client.get(key.clone(), input.level, input.timeout).await;
-    let mut current = match result {
-        Ok(current) => current,
-        Err(failure) => return Completed { result: Err(Failure { unknown: false, ..failure }), report },
-    };
-    while preconditions.matches(&current) && preconditions.none_matches(&current) {
+    let Detailed { result, mut report, .. } = client.entry(key).level(input.level).detailed().await;
+    let entry = result.map_err(|error| Problem::of_read(error, report.as_ref()))?;
+    let mut current = Versioned { value: entry.value().cloned(), version: entry.version };
+    while holds(&current) {
         let left = input.timeout.saturating_sub(started.elapsed());
         if left.is_zero() {
-            return Completed { result: Err(overtaken()), report };
+            let reason = "timed out between reading the key and writing it; try again";
+            return Err(Problem::of(Error::not_applied(ErrorCode::Timeout, reason), report.as_ref()));
         }
-        let condition = current.version.map_or(Condition::Absent, Condition::Version);
-        let changed = client.put_or_delete_if(key.clone(), value.clone(), condition, input.level, left).await;
-        match changed.result {
-            Ok(Changed::Differs(other)) => (current, report) = (other, changed.report),
-            _ => return changed,
-        }
+        let mut attempted = attempt(current.version, left).await;
+        let Some(other) = attempted.current.take() else { return Ok(attempted) };
+        current = other;
+        report = attempted.report;
     }
-    Completed { result: Ok(Changed::Differs(current)), report }
-}
-
-/// The failure of a conditional write that other writers kept overtaking.
-pub(super) fn overtaken() -> Failure {
-    Failure::not_applied(FailureKind::Timeout, "timed out between reading the key and writing it; try again")
+    Err(differs_in(input, &current, report))
 }

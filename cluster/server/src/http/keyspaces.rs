@@ -21,7 +21,6 @@ use super::response::{Reply, header, json, segment};
 use super::{Shared, schemas};
 use crate::Error;
 use crate::admin::{Admin, AlterStep, Description, KeyspaceOptions, KindName, POLL};
-use crate::members::Dial;
 use crate::parse::age_micros;
 
 /// A new keyspace.
@@ -86,7 +85,7 @@ pub(super) struct Family {
     age: Option<String>,
 }
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     api.tag = "keyspaces";
     let of_all = |method, name, summary| Endpoint::new(method, "/v1/keyspaces", name, summary).takes(&[TIMEOUT]);
     let all = [Media::json::<schemas::Keyspaces>()];
@@ -126,7 +125,7 @@ pub(super) fn changing(method: Method, path: &'static str, name: &'static str, s
 }
 
 /// The response to a metadata change, once this node has applied it or the timeout has expired.
-pub(super) async fn committed<W: Dial>(admin: &mut Admin<W>, input: &Input, entry: Result<u64, Error>) -> Reply {
+pub(super) async fn committed(admin: &mut Admin, input: &Input, entry: Result<u64, Error>) -> Reply {
     let entry = entry.map_err(Problem::of_change)?;
     let deadline = Instant::now() + input.timeout;
     while matches!(admin.has_applied(entry).await, Ok(false)) && Instant::now() < deadline {
@@ -136,7 +135,7 @@ pub(super) async fn committed<W: Dial>(admin: &mut Admin<W>, input: &Input, entr
 }
 
 /// Commits one command.
-pub(super) async fn commit<W: Dial>(served: &Shared<W>, input: &Input, command: Command) -> Reply {
+pub(super) async fn commit(served: &Shared, input: &Input, command: Command) -> Reply {
     let mut admin = input.admin(served);
     let entry = admin.commit(command).await;
     committed(&mut admin, input, entry).await
@@ -148,17 +147,17 @@ pub(super) fn created(response: Response, segments: &[&str]) -> Response {
     (StatusCode::CREATED, [(LOCATION, header(&format!("/v1/keyspaces{path}")))], response).into_response()
 }
 
-async fn list<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn list(served: Shared, input: Input) -> Reply {
     let keyspaces = input.admin(&served).keyspaces().await?;
     let keyspaces: Value = keyspaces.iter().map(|(name, keyspace)| keyspace_json(name, keyspace)).collect();
     Ok(json(json!({ "keyspaces": keyspaces })))
 }
 
-async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn get(served: Shared, input: Input) -> Reply {
     Ok(json(keyspace_json(&input.keyspace, &input.admin(&served).keyspace(&input.keyspace).await?)))
 }
 
-async fn create<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn create(served: Shared, input: Input) -> Reply {
     let NewKeyspace { name, kind, conflict, replication, order, write, read, families, splits } = input.json()?;
     let kind = kind.as_deref().map(kind_of).transpose()?;
     let families = retentions(families)?;
@@ -169,7 +168,7 @@ async fn create<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     Ok(created(committed(&mut admin, &input, entry).await?, &[&name]))
 }
 
-async fn alter<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn alter(served: Shared, input: Input) -> Reply {
     let KeyspaceChanges { replication, order, write, read, families } = input.json()?;
     let options =
         KeyspaceOptions { replication, order, write, read, families: retentions(families)?, ..Default::default() };
@@ -198,11 +197,11 @@ async fn alter<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     committed(&mut admin, &input, Ok(entry)).await
 }
 
-async fn drop_keyspace<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn drop_keyspace(served: Shared, input: Input) -> Reply {
     commit(&served, &input, Command::DropKeyspace { name: input.keyspace.clone() }).await
 }
 
-async fn truncate<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn truncate(served: Shared, input: Input) -> Reply {
     let mut admin = input.admin(&served);
     let entry = admin.truncate(&input.keyspace).await;
     committed(&mut admin, &input, entry).await

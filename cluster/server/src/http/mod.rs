@@ -45,10 +45,11 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use axum::Router;
 use axum::http::{StatusCode, Uri};
 use axum::middleware::from_fn_with_state;
-use engine::world::{Clock, Rng};
+use engine::world::{Clock, Rng, World};
 use stormglass_node::node::Node;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
+use stormglass_node::world::real::RealClusterWorld;
 use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, watch};
 
@@ -61,7 +62,6 @@ use self::origin::{Site, guard};
 use self::problem::Problem;
 use crate::Error;
 use crate::admin::Description;
-use crate::members::Dial;
 use crate::metrics::Responses;
 use crate::security::NodeSecurity;
 
@@ -74,14 +74,14 @@ fn bodies_bytes_max(request_memory_bytes: usize) -> usize {
 }
 
 /// State shared by all handlers.
-struct Served<W: Dial> {
-    node: Node<W>,
+struct Served {
+    node: Node<RealClusterWorld>,
     security: Option<Arc<NodeSecurity>>,
     /// The body memory budget, one permit per byte.
     bodies: Arc<Semaphore>,
-    clock: W::Clock,
+    clock: <RealClusterWorld as World>::Clock,
     identities: Mutex<Rng>,
-    console: Console<W>,
+    console: Console,
     /// The OpenAPI document, set once all routes are declared.
     openapi: OnceLock<String>,
     responses: Arc<Responses>,
@@ -90,9 +90,9 @@ struct Served<W: Dial> {
     stopping: watch::Sender<bool>,
 }
 
-type Shared<W> = Arc<Served<W>>;
+type Shared = Arc<Served>;
 
-impl<W: Dial> Served<W> {
+impl Served {
     /// The request's keyspace, if it passes `check`. The node's own catalog answers the common case.
     async fn checked_keyspace(
         &self,
@@ -188,9 +188,9 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
 }
 
 /// Serves until `stop` completes, then finishes in-flight requests. `fixed` lists the members of a cluster without metadata.
-pub async fn serve<W: Dial>(
+pub async fn serve(
     Listener { responses, socket, site, connections_max, backups }: Listener,
-    (node, world): (&Node<W>, &W),
+    (node, world): (&Node<RealClusterWorld>, &RealClusterWorld),
     fixed: BTreeMap<NodeId, String>,
     stop: impl Future<Output = ()>,
 ) {
@@ -200,7 +200,7 @@ pub async fn serve<W: Dial>(
         node: node.clone(),
         security: site.security.clone(),
         bodies: Arc::new(Semaphore::new(bodies_bytes_max(node.request_memory_bytes()))),
-        clock: world.clock().clone(),
+        clock: *world.clock(),
         identities: Mutex::new(world.rng("documents")),
         console: Console::new(fixed),
         openapi: OnceLock::new(),
@@ -215,7 +215,7 @@ pub async fn serve<W: Dial>(
     accept::run(socket, connections_max, security, router(Arc::new(served), site), stop).await;
 }
 
-fn router<W: Dial>(served: Shared<W>, site: Site) -> Router {
+fn router(served: Shared, site: Site) -> Router {
     let mut api = Api::new(served.clone());
     for routes in [
         keys::routes,

@@ -14,8 +14,8 @@ use axum::http::header::{CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value};
-use stormglass_node::coordinator::{ConsistencyReport, Failure, FailureKind};
-use stormglass_node::outcome::ErrorCode;
+use stormglass_node::coordinator::{ConsistencyReport, FailureKind};
+use stormglass_node::outcome::{self, ErrorCode, Outcome};
 
 use crate::Error;
 use crate::render::{report_json, with_member};
@@ -69,9 +69,9 @@ impl Problem {
     }
 
     /// The failure of a request to the cluster.
-    pub(super) fn of(failure: Failure, report: Option<&ConsistencyReport>) -> Self {
-        let mut problem = Self { is_unknown: failure.unknown, ..Self::new(failure.code(), failure.message()) };
-        if failure.unknown {
+    pub(super) fn of(failure: outcome::Error, report: Option<&ConsistencyReport>) -> Self {
+        let mut problem = Self { is_unknown: failure.is_unknown(), ..Self::new(failure.code, failure.message) };
+        if problem.is_unknown {
             problem.status = StatusCode::GATEWAY_TIMEOUT;
         } else if failure.kind == FailureKind::BadRequest && problem.status.is_server_error() {
             // The node has classified the request as invalid, so clients must not be told to retry it.
@@ -113,8 +113,8 @@ impl Problem {
     }
 
     /// Like `of`, for a read. A read changes nothing, so its outcome is never unknown.
-    pub(super) fn of_read(failure: Failure, report: Option<&ConsistencyReport>) -> Self {
-        Self::of(Failure { unknown: false, ..failure }, report)
+    pub(super) fn of_read(failure: outcome::Error, report: Option<&ConsistencyReport>) -> Self {
+        Self::of(failure.with_outcome(Outcome::NotApplied), report)
     }
 
     /// Overrides the status, where HTTP defines a more specific one than the code's.
@@ -190,14 +190,17 @@ mod tests {
 
     #[tokio::test]
     async fn a_problem_has_the_code_in_its_own_field_and_an_unknown_outcome_decides_the_status() {
-        let failure = Failure::not_applied(FailureKind::Refused, "why").with_code(ErrorCode::KeyspaceNotFound);
+        let failure = outcome::Error::not_applied(ErrorCode::KeyspaceNotFound, "why");
         let body =
             axum::body::to_bytes(Problem::of(failure.clone(), None).into_response().into_body(), 1_024).await.unwrap();
         let expected = serde_json::json!({
             "code": "keyspace_not_found", "detail": "why", "outcome": "not_applied", "status": 404, "title": "Not Found",
         });
         assert_eq!(serde_json::from_slice::<Value>(&body).unwrap(), expected);
-        assert_eq!(Problem::of(Failure { unknown: true, ..failure }, None).status, 504);
-        assert_eq!(Problem::of(Failure::bad_request("why").with_code(ErrorCode::NoCluster), None).status, 400);
+        assert_eq!(Problem::of(failure.with_outcome(Outcome::Unknown), None).status, 504);
+        assert_eq!(
+            Problem::of(outcome::Error::invalid_request("why").with_code(ErrorCode::NoCluster), None).status,
+            400
+        );
     }
 }

@@ -4,7 +4,6 @@
 use axum::http::Method;
 use bytes::Bytes;
 use stormglass_node::client::{Client, Rows, Search, Wanted};
-use stormglass_node::limits::MAX_SCAN_ROWS;
 use tokio::time::Instant;
 
 use super::endpoint::{Api, Endpoint, Media};
@@ -14,7 +13,6 @@ use super::problem::Problem;
 use super::response::{Reply, continuation, page};
 use super::{Shared, schemas};
 use crate::admin::Description;
-use crate::members::Dial;
 use crate::parse::{condition, refinement, token, value};
 use crate::render::{found_json, query_cost_json};
 
@@ -31,7 +29,7 @@ const QUERY: &[Parameter] = &[
     Parameter::query("count", "Return only `count`. If there is a `next` page, add its count.").of(Shape::Switch),
 ];
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     api.tag = "documents";
     let summary = "Find documents, through an index or without one";
     let endpoint = Endpoint::new(Method::GET, "/v1/documents/{keyspace}", "query_documents", summary);
@@ -58,26 +56,26 @@ fn parse(parameters: &Parameters) -> Result<Search, Problem> {
     Ok(search.refined(refinement).descending(parameters.switch("reverse")?))
 }
 
-async fn query<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn query(served: Shared, input: Input) -> Reply {
     let parameters = &input.parameters;
-    let mut client = input.client(&served);
+    let client = input.client(&served);
     let search = parse(parameters)?;
     if !parameters.has("on") {
         served.checked_keyspace(&input, Description::check_documents).await?;
     }
     let after = parameters.parsed("after", token)?.unwrap_or_default();
     if parameters.switch("count")? {
-        return count(&mut client, &search, after, &input).await;
+        return count(&client, &search, after, &input).await;
     }
-    let found = client.search(&search, after, parameters.page_size()?, input.level, input.timeout).await;
-    let Rows { rows, next, examined, cost, .. } = found.result.map_err(|error| Problem::of_read(error.into(), None))?;
+    let query = client.search(search).level(input.level).after(after).page_size(parameters.page_size()?);
+    let Rows { rows, next, examined, cost, .. } = query.page().await.map_err(|error| Problem::of_read(error, None))?;
     let mut fields = continuation(&input.uri, next.as_ref());
     fields.insert("examined".to_string(), examined.into());
     fields.extend(cost.filter(|_| input.wants_report).map(|cost| ("cost".to_string(), query_cost_json(&cost, 1))));
     Ok(page(fields, "documents", rows.iter().map(found_json)))
 }
 
-async fn count<W: Dial>(client: &mut Client<W>, search: &Search, after: Bytes, input: &Input) -> Reply {
+async fn count(client: &Client, search: &Search, after: Bytes, input: &Input) -> Reply {
     if input.wants_report || input.parameters.has("field") || input.parameters.has("limit") {
         return Err(Problem::bad_request("`count` cannot be combined with `field`, `limit` or `report`"));
     }
@@ -87,8 +85,8 @@ async fn count<W: Dial>(client: &mut Client<W>, search: &Search, after: Bytes, i
     let mut examined = 0;
     while let Some(after) = next.take() {
         let left = input.timeout.saturating_sub(started.elapsed());
-        let found = client.search(search, after, MAX_SCAN_ROWS, input.level, left).await;
-        let found = found.result.map_err(|error| Problem::of_read(error.into(), None))?;
+        let found = client.search(search.clone()).level(input.level).after(after).timeout(left).page().await;
+        let found = found.map_err(|error| Problem::of_read(error, None))?;
         next = found.next;
         count += found.rows.len();
         examined += found.examined;

@@ -13,11 +13,10 @@ use super::parameters::{IDEMPOTENCY_KEY, JSON_VALUES, TIMEOUT};
 use super::problem::Problem;
 use super::response::{Reply, json_text};
 use super::{Served, Shared, schemas};
-use crate::members::Dial;
 use crate::parse::{self, NewTransaction};
 use crate::render::{items_json, transacted_json};
 
-pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+pub(super) fn routes(api: &mut Api) {
     api.tag = "transactions";
     api.add(
         Endpoint::new(Method::POST, "/v1/transactions", "transact", "Check, read and write several keys atomically")
@@ -28,37 +27,37 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     );
 }
 
-async fn transact<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+async fn transact(served: Shared, input: Input) -> Reply {
     let invalid = |reason| Problem::bad_request(format!("invalid body: {reason}"));
     let transaction = parse::transaction(input.body.to_vec()).map_err(invalid)?;
-    let result = input.client(&served).transact(&transaction, input.timeout).await;
-    let result = result.map_err(|error| Problem::of(error.into(), None))?;
+    let result =
+        input.client(&served).transact(transaction).set_idempotency_key(input.idempotency_key.clone()).detailed().await;
+    let result = result.map_err(|error| Problem::of(error, None))?;
     match result.cancellation() {
-        Some(error) => {
-            Err(Problem::of(error.into(), None).with_items(items_json(&result.items, input.wants_json_values)))
-        }
+        Some(error) => Err(Problem::of(error, None).with_items(items_json(&result.items, input.wants_json_values))),
         None => Ok(json_text(transacted_json(&result, input.wants_json_values))),
     }
 }
 
 /// Runs a request's write as a transaction, so that every repeat with its idempotency key is the same request.
-pub(super) async fn write_once<W: Dial>(
-    served: &Served<W>,
+pub(super) async fn write_once(
+    served: &Served,
     input: &Input,
     item: Item,
     preconditions: &Preconditions,
 ) -> Result<(Stamp, ItemResult), Problem> {
     let transaction = Transaction::new([preconditions.requirements().fold(input.with_options(item), Item::when)]);
-    let result = input.client(served).transact(&transaction, input.timeout).await;
+    let result =
+        input.client(served).transact(transaction).set_idempotency_key(input.idempotency_key.clone()).detailed().await;
     let malformed = || Problem::new(ErrorCode::Internal, "the reply is malformed");
-    let mut item = result.map_err(|error| Problem::of(error.into(), None))?.items.pop().ok_or_else(malformed)?;
+    let mut item = result.map_err(|error| Problem::of(error, None))?.items.pop().ok_or_else(malformed)?;
     let Some(reason) = item.reason.take() else { return Ok((item.version.ok_or_else(malformed)?, item)) };
     let current = Versioned { value: item.value, version: item.version };
     Err(match reason.code {
         ErrorCode::ConditionFailed if preconditions.matches(&current) && preconditions.none_matches(&current) => {
-            Problem::of(reason.into(), None).with_status(StatusCode::CONFLICT)
+            Problem::of(reason, None).with_status(StatusCode::CONFLICT)
         }
         ErrorCode::ConditionFailed => differs(&current, None),
-        _ => Problem::of(reason.into(), None),
+        _ => Problem::of(reason, None),
     })
 }

@@ -134,7 +134,7 @@ async fn open(directory: Option<&Path>, name: &str) -> Result<Arc<Database>, Str
     let node = Node::start_in_group(world, config, Some(&founding)).await;
     let node = node.map_err(|error| format!("cannot open the database {name}: {error}"))?;
     let group = node.group().expect("it has started in a group");
-    group.member().campaign();
+    group.campaign();
     let elected = async {
         while group.view().status.leader.is_none() {
             tokio::time::sleep(POLL).await;

@@ -12,6 +12,7 @@ use base64::Engine as _;
 use bytes::Bytes;
 use serde_json::Value;
 use serde_json::value::RawValue;
+use stormglass_client::Start;
 use stormglass_node::cells::{Family, check_family_name};
 use stormglass_node::config::parse_duration;
 use stormglass_node::metadata::Feed;
@@ -151,6 +152,16 @@ pub fn size_limit(text: &str) -> Result<SizeLimit, String> {
     match stormglass_world::quantity::bytes(text) {
         Ok(bytes) if bytes >= 1 << 20 => Ok(SizeLimit { max_bytes: Some(bytes) }),
         _ => Err(format!("invalid size limit `{text}`: expected 1MiB or more, such as `10GiB`, or `none`")),
+    }
+}
+
+/// Parses where to begin in a feed without a cursor.
+pub fn feed_start(text: &str) -> Result<Start, String> {
+    match text {
+        "now" => Ok(Start::Now),
+        "oldest" => Ok(Start::Oldest),
+        "rows" => Ok(Start::AllRows),
+        _ => Err(format!("invalid start `{text}`: expected now, oldest or rows")),
     }
 }
 

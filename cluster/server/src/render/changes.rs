@@ -3,10 +3,10 @@
 
 use bytes::Bytes;
 use serde_json::{Map, Value};
+use stormglass_client::Event;
 use stormglass_node::client::{Change, ItemResult, Transacted};
 
 use super::{add_bytes, add_value, append_member, fields_json, object_of_key, row_fields, with_expiry, with_member};
-use crate::follow::Event;
 
 /// The result of a transaction. See [`fields_json`] for `as_document`.
 pub fn transacted_json(result: &Transacted, as_document: bool) -> String {

@@ -16,7 +16,7 @@ use std::time::Duration;
 use ring::hmac;
 use stormglass_node::access::{AuditEvent, Credential, Origin, Policy, SecurityHooks};
 use stormglass_node::node::Node;
-use stormglass_node::outcome::Failure;
+use stormglass_node::outcome::Error;
 use stormglass_node::world::real::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
 use stormglass_node::world::{ClientId, ClusterWorld, NodeId, Peer};
 
@@ -38,7 +38,7 @@ enum Proof {
     Node(NodeId, u64),
 }
 
-type Authenticate = Arc<dyn Fn(&Proof) -> Result<(), Failure> + Send + Sync>;
+type Authenticate = Arc<dyn Fn(&Proof) -> Result<(), Error> + Send + Sync>;
 
 /// The security of one node.
 pub struct NodeSecurity {
@@ -71,7 +71,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// `None` until the node has opened its data.
 fn check(authenticate: &Mutex<Option<Authenticate>>, proof: &Proof) -> Option<Result<(), Ending>> {
     let authenticate = locked(authenticate).clone()?;
-    Some(authenticate(proof).map_err(|failure| Ending::refusing(&failure.into())))
+    Some(authenticate(proof).map_err(|failure| Ending::refusing(&failure)))
 }
 
 /// Completes when a proof no longer holds.
@@ -120,8 +120,8 @@ impl NodeSecurity {
     /// Records a connection that failed before the node saw a credential.
     pub(crate) fn audit_refusal(&self, from: SocketAddr, ending: &Ending) {
         if ending.is_unauthenticated() {
-            let failure = Failure { reason: ending.to_string(), ..Failure::bad_request("") };
-            self.audit.record(&AuditEvent::refused_connection(from.to_string(), failure.message().to_string()));
+            let reason = ending.refusal().map_or_else(|| ending.to_string(), |refusal| refusal.message);
+            self.audit.record(&AuditEvent::refused_connection(from.to_string(), reason));
         }
     }
 

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::access::{Principal, Token};
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
 use cluster::metadata::{Answer, Command, Request};
 use cluster::outcome::ErrorCode;
@@ -24,7 +24,7 @@ use super::credentials::{self, REVOCATION_TIMEOUT};
 use super::nodes::Cluster;
 use crate::run::verdict;
 use crate::scenario::Scenario;
-use crate::world::{ClientWorld, SimulatedTask, Simulator};
+use crate::world::{SimulatedTask, Simulator};
 
 const NAME: &str = "app";
 const TIMEOUT: Duration = Duration::from_millis(200);
@@ -88,7 +88,7 @@ pub(super) struct Driver {
     simulator: Simulator,
     cluster: Cluster,
     rng: Rng,
-    clients: BTreeMap<(u32, NodeId), Client<ClientWorld>>,
+    clients: BTreeMap<(u32, NodeId), Requester>,
     record: Record,
 }
 
@@ -172,11 +172,11 @@ impl Driver {
 
     /// `None` if the reply does not show what access control decided.
     async fn attempt(&mut self, node: NodeId, token: u32) -> Option<Decision> {
-        let connect = || Client::new(self.simulator.client(credentials::client(token, node), Some(node)), node);
+        let connect = || Requester::new(self.simulator.client(credentials::client(token, node), Some(node)), node);
         let client = self.clients.entry((token, node)).or_insert_with(|| connect().with_patience(TIMEOUT / 2));
         let began_micros = self.simulator.now_micros();
-        let read = client.get(Bytes::from_static(b"access"), Level::ONE, TIMEOUT).await;
-        let decision = match read.result.map_err(|failure| failure.code()) {
+        let read = client.read(Bytes::from_static(b"access"), Some(Level::ONE), TIMEOUT).await;
+        let decision = match read.result.map_err(|failure| failure.code) {
             Err(ErrorCode::Unauthenticated) => Decision::Unauthenticated,
             Err(ErrorCode::PermissionDenied) => Decision::Denied,
             Err(_) if read.report.is_none() => return None,

@@ -63,7 +63,7 @@ impl Order {
 
     /// What a write stores.
     pub fn stored(&self, compressible: bool) -> Option<Bytes> {
-        Some(workloads::of_target(self.target).stored(self.key, self.value?, compressible))
+        Some(workloads::operations_of(self.target).stored(self.key, self.value?, compressible))
     }
 }
 

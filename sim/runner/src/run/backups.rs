@@ -16,8 +16,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use cluster::backup::back_up_cluster;
 use cluster::backup::{Coverage, Manifest};
-use cluster::client::{Client, back_up_cluster};
+use cluster::client::requester::Requester;
 use cluster::config::NodeConfig;
 use cluster::world::{ClientId, NodeId};
 use engine::world::Rng;
@@ -30,7 +31,7 @@ use super::nodes::{Cluster, LOOK_MICROS};
 use super::operators;
 use super::setup::{config, settings};
 use crate::scenario::{Check, DataModel, Metric, Scenario};
-use crate::world::{ClientWorld, SimulatedTask, Simulator};
+use crate::world::{SimulatedTask, Simulator};
 
 /// The first client id of the backup operators.
 const FIRST_CLIENT: u64 = 1 << 44;
@@ -69,9 +70,9 @@ pub(super) struct Keeper {
     plan: Arc<Scenario>,
     zero: u64,
     rng: Rng,
-    clients: BTreeMap<NodeId, Client<ClientWorld>>,
+    clients: BTreeMap<NodeId, Requester>,
     /// Connected to a node of another cluster.
-    foreign: Option<Client<ClientWorld>>,
+    foreign: Option<Requester>,
     /// By number.
     made: BTreeMap<u32, Made>,
     /// Whether a wipe has destroyed a part of the earlier backups.
@@ -98,7 +99,7 @@ pub(super) fn begin(
     }
     let client = |node: NodeId| {
         let world = simulator.client(ClientId(FIRST_CLIENT + u64::from(node.0)), Some(node));
-        Client::new(world, node).without_session()
+        Requester::new(world, node).without_session()
     };
     let keeper = Keeper {
         simulator: simulator.clone(),
@@ -199,7 +200,7 @@ impl Keeper {
         };
         let made = tokio::select! {
             biased;
-            made = backup => made.map_err(|failure| failure.reason),
+            made = backup => made.map_err(|failure| failure.to_reason()),
             () = self.simulator.sleep_micros(MAKING_MICROS) => Err("the backup timed out".to_string()),
         };
         self.clients.extend(left_out);

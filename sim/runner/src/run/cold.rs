@@ -9,9 +9,10 @@
 
 use std::time::Duration;
 
-use cluster::client::Client;
-use cluster::coordinator::{Failure, Level};
+use cluster::client::requester::Requester;
+use cluster::coordinator::Level;
 use cluster::metadata::Command;
+use cluster::outcome::Error;
 use cluster::world::{ClientId, NodeId};
 use engine::world::TaskHandle as _;
 
@@ -21,7 +22,7 @@ use super::workloads::{self, Read, cells, documents, outcome};
 use crate::check::lost_writes::FinalValues;
 use crate::history::{History, Operation, OperationKind, Outcome};
 use crate::scenario::{ColdKeyspace, KeyspaceKind, Scenario};
-use crate::world::{ClientWorld, SimulatedTask, Simulator};
+use crate::world::{SimulatedTask, Simulator};
 
 /// The first client id of the writers.
 const FIRST_CLIENT: u64 = 1 << 46;
@@ -81,9 +82,9 @@ pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, z
 }
 
 /// A new client at `node`. `serial` must not have been used in this keyspace.
-fn client(simulator: &Simulator, node: NodeId, (index, serial): (usize, u64)) -> Client<ClientWorld> {
+fn client(simulator: &Simulator, node: NodeId, (index, serial): (usize, u64)) -> Requester {
     let world = simulator.client(ClientId(FIRST_CLIENT + ((index as u64) << 24) + serial), Some(node));
-    Client::new(world, node).in_keyspace(name(index)).without_session()
+    Requester::new(world, node).in_keyspace(name(index)).without_session()
 }
 
 async fn write_keys(
@@ -109,7 +110,7 @@ async fn write_keys(
             KeyspaceKind::Siblings => (key.clone().into(), value_name(number).into()),
             _ => (key.clone().into(), stored_value(number, VALUE_BYTES, true)),
         };
-        let result = client.put(stored_key, value, level, TIMEOUT).await.result;
+        let result = client.put(stored_key, value, Some(level), TIMEOUT).await.result;
         history.operations.push(Operation {
             id: number as u32,
             session: number as u32,
@@ -157,7 +158,7 @@ impl Written {
     pub(super) async fn read_back(
         &self,
         simulator: &Simulator,
-        client: &mut Client<ClientWorld>,
+        client: &mut Requester,
     ) -> (FinalValues, Option<String>) {
         let mut values = FinalValues::new();
         for Operation { key, .. } in self.acknowledged() {
@@ -166,7 +167,7 @@ impl Written {
                 match self.read(simulator, client, key).await {
                     Ok(value) => break value,
                     Err(_) if simulator.now_micros() < deadline => simulator.sleep_micros(50 * LOOK_MICROS).await,
-                    Err(failure) => return (values, Some(format!("{key} cannot be read: {}", failure.reason))),
+                    Err(failure) => return (values, Some(format!("{key} cannot be read: {}", failure.to_reason()))),
                 }
             };
             values.insert(key.clone(), value);
@@ -174,12 +175,7 @@ impl Written {
         (values, None)
     }
 
-    async fn read(
-        &self,
-        simulator: &Simulator,
-        client: &mut Client<ClientWorld>,
-        key: &str,
-    ) -> Result<Option<String>, Failure> {
+    async fn read(&self, simulator: &Simulator, client: &mut Requester, key: &str) -> Result<Option<String>, Error> {
         let now_micros = &|| simulator.now_micros();
         let read = Read { key, way: 0, level: Level::All, timeout: TIMEOUT, now_micros };
         workloads::operations_in(self.keyspace.kind).read(client, read).await

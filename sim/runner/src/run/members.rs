@@ -68,7 +68,7 @@ impl Operator<'_> {
         while self.simulator.now_micros() < deadline {
             match self.cluster.operate(request.clone(), TIMEOUT).await {
                 Some(Ok(_)) => return true,
-                Some(Err(failure)) if !failure.unknown && failure.kind == FailureKind::Refused => return false,
+                Some(Err(failure)) if !failure.is_unknown() && failure.kind == FailureKind::Refused => return false,
                 _ => self.simulator.sleep_micros(LOOK_MICROS).await,
             }
         }

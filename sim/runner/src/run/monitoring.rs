@@ -22,8 +22,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::Client;
-use cluster::coordinator::{Failure, FailureKind};
+use cluster::client::requester::Requester;
+use cluster::coordinator::FailureKind;
+use cluster::outcome::Error;
 use cluster::ring::{Placement, Token};
 use cluster::system::SYSTEM_TABLES;
 use cluster::wire::HotState;
@@ -41,7 +42,7 @@ use super::workloads::values::key_name;
 use crate::check::soundness::NodeAtRest;
 use crate::run::verdict;
 use crate::scenario::{KeyspaceKind, Member, Occurrence, ResolvedFault, Scenario};
-use crate::world::{ClientWorld, DiskSettings, Fate, SimulatedTask, Simulator, SoloMachine, SoloWorld, Survivor};
+use crate::world::{DiskSettings, Fate, SimulatedTask, Simulator, SoloMachine, SoloWorld, Survivor};
 
 const FIRST_CLIENT: u64 = 1 << 43;
 
@@ -120,7 +121,7 @@ pub(super) struct Questioner {
     cuts: Vec<Cut>,
     /// Intervals in which faults may have effects; the end is `u64::MAX` if unknown.
     faults: Vec<(u64, u64)>,
-    clients: BTreeMap<NodeId, Client<ClientWorld>>,
+    clients: BTreeMap<NodeId, Requester>,
     /// Per node, the incarnation and the last values of its monotonic metrics.
     risen: BTreeMap<NodeId, (u64, BTreeMap<String, u64>)>,
     /// The queries that timed out without a fault, in the workload's time.
@@ -264,18 +265,18 @@ impl Questioner {
         &mut self,
         node: NodeId,
         what: &str,
-        ask: impl AsyncFnOnce(&mut Client<ClientWorld>) -> Result<T, Failure>,
+        ask: impl AsyncFnOnce(&mut Requester) -> Result<T, Error>,
     ) -> Option<T> {
         let (machine, from) = (self.cluster.member(node).machine.clone(), self.simulator.now_micros());
         let (serves, starts) = (self.cluster.member(node).serving().is_some(), machine.starts());
         let (simulator, keyspace) = (&self.simulator, workloads::of(&self.plan).keyspace());
         let client = self.clients.entry(node).or_insert_with(|| {
             let world = simulator.client(ClientId(FIRST_CLIENT + u64::from(node.0)), Some(node));
-            Client::new(world, node).in_keyspace(keyspace).without_session().with_patience(PATIENCE)
+            Requester::new(world, node).in_keyspace(keyspace).without_session().with_patience(PATIENCE)
         });
         let answer = ask(client).await;
         let until = self.simulator.now_micros();
-        let is_silent = matches!(&answer, Err(failure) if failure.unknown && failure.kind == FailureKind::Timeout);
+        let is_silent = matches!(&answer, Err(failure) if failure.is_unknown() && failure.kind == FailureKind::Timeout);
         let is_alive = serves && machine.is_running() && machine.starts() == starts;
         if is_silent && is_alive && self.is_calm(from, until) {
             let sentence = format!("{node} does not report {what}, although no fault affects it");
@@ -376,7 +377,7 @@ impl Questioner {
         let starts = self.cluster.member(node).machine.starts();
         let key = Bytes::from(key_name(self.rng.below(u64::from(self.plan.workload.key_count)) as u32));
         let timeout = if table == "summary" { TIMEOUT + SUMMARY_PROBE } else { TIMEOUT };
-        let rows = async |client: &mut Client<ClientWorld>| client.system_table(table, key, timeout).await;
+        let rows = async |client: &mut Requester| client.system_table(table, key, timeout).await;
         let rows = self.answered(node, table, rows).await?;
         // The node restarted, so the response may come from either process.
         if self.cluster.member(node).machine.starts() != starts {
@@ -494,7 +495,7 @@ impl Questioner {
             let held = async || serving.local_bytes(keyspace, key.as_bytes()).await.ok();
             let before = held().await;
             let asked = Bytes::from(key.clone());
-            let ask = async |client: &mut Client<ClientWorld>| client.system_table("explain", asked, TIMEOUT).await;
+            let ask = async |client: &mut Requester| client.system_table("explain", asked, TIMEOUT).await;
             let Some(rows) = self.answered(node, "the cost of a read", ask).await else { continue };
             let told = rows.first().and_then(|row| row["value_bytes"].as_u64());
             if let Some(held) = held().await.filter(|held| before.as_ref() == Some(held)) {

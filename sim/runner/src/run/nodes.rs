@@ -12,7 +12,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use cluster::cells::Layout;
 use cluster::config::NodeConfig;
-use cluster::coordinator::Failure;
 use cluster::metadata::command::{self, Command};
 use cluster::metadata::{Answer, Kind, Request};
 use cluster::node::Node;
@@ -259,11 +258,9 @@ impl Cluster {
     }
 
     /// Sends a request to the metadata group through a serving node; `None` if there is none or it does not respond.
-    pub(super) async fn operate(&self, request: Request, patience: Duration) -> Option<Result<Answer, Failure>> {
+    pub(super) async fn operate(&self, request: Request, patience: Duration) -> Option<Result<Answer, Error>> {
         self.operator_node()?;
-        let asked = async {
-            Some(self.submit(request.clone().into(), self.next_operator(), patience).await?.map_err(Failure::from))
-        };
+        let asked = async { self.submit(request.clone().into(), self.next_operator(), patience).await };
         self.ledger.operate(self, &request, asked).await
     }
 
@@ -276,8 +273,7 @@ impl Cluster {
     ) -> Option<Result<Answer, Error>> {
         let (node, serving) = self.operator_node()?;
         let judged = self.judge.at(node).begin(&Box::new(request.clone()).into(), Some(ClientId(client)), patience);
-        let answer =
-            self.unless_it_dies(serving.group()?.member().execute(request, (client, 1), patience), patience).await?;
+        let answer = self.unless_it_dies(serving.group()?.execute(request, (client, 1), patience), patience).await?;
         judged.end(answer.clone().map(Reply::Metadata).as_ref());
         Some(answer)
     }

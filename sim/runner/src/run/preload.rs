@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
 use cluster::world::ClientId;
 use engine::world::TaskHandle as _;
@@ -35,12 +35,12 @@ pub(super) async fn run(simulator: &Simulator, plan: &Scenario, ballast_bytes: u
 async fn write(simulator: Simulator, plan: Arc<Scenario>, writer: u32, ballast_rows: u32) {
     let node = near_node(writer, plan.cluster.node_count);
     let connect = |serial: u32| {
-        Client::new(simulator.client(ClientId(FIRST_CLIENT + u64::from(serial)), Some(node)), node).without_session()
+        Requester::new(simulator.client(ClientId(FIRST_CLIENT + u64::from(serial)), Some(node)), node).without_session()
     };
     let mut client = connect(writer);
     for row in (writer..ballast_rows).step_by(WRITERS as usize) {
         let value = stored_value(row.into(), BALLAST_ROW_BYTES, false);
-        client.put(bytes::Bytes::from(format!("ballast{row}")), value, Level::All, TIMEOUT).await;
+        client.put(bytes::Bytes::from(format!("ballast{row}")), value, Some(Level::All), TIMEOUT).await;
     }
     let mut client = connect(WRITERS + writer).in_keyspace(workloads::of(&plan).keyspace());
     let now_micros = || simulator.now_micros();

@@ -10,12 +10,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::world::NodeId;
 
 use super::nodes::{Cluster, HeldRow, LOOK_MICROS};
 use super::workloads::values::key_name;
-use crate::world::{ClientWorld, Simulator};
+use crate::world::Simulator;
 
 /// Repair skips writes younger than this, because they may still be in flight.
 const ON_THEIR_WAY_MICROS: u64 = 3_000_000;
@@ -42,7 +42,7 @@ pub(super) struct Compared {
 pub(super) async fn compare(
     simulator: &Simulator,
     cluster: &Cluster,
-    clients: &mut BTreeMap<NodeId, Client<ClientWorld>>,
+    clients: &mut BTreeMap<NodeId, Requester>,
     keys: (&str, u32),
 ) -> Compared {
     let mut compared = compare_once(simulator, cluster, clients, keys).await;
@@ -57,7 +57,7 @@ pub(super) async fn compare(
 async fn compare_once(
     simulator: &Simulator,
     cluster: &Cluster,
-    clients: &mut BTreeMap<NodeId, Client<ClientWorld>>,
+    clients: &mut BTreeMap<NodeId, Requester>,
     (keyspace, keys): (&str, u32),
 ) -> Compared {
     simulator.sleep_micros(ON_THEIR_WAY_MICROS).await;

@@ -15,7 +15,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::ConsistencyReport;
 use cluster::world::{ClientId, NodeId};
 use tokio::sync::mpsc;
@@ -254,7 +254,7 @@ async fn serve_session(
 ) {
     let timeout = Duration::from_micros(shared.plan.cluster.coordinator_timeout_micros);
     let client_timeout = Duration::from_micros(shared.plan.workload.client_timeout_micros);
-    let client = Client::new(world, NodeId(1)).in_keyspace(workloads::of(&shared.plan).keyspace());
+    let client = Requester::new(world, NodeId(1)).in_keyspace(workloads::of(&shared.plan).keyspace());
     let client = if shared.plan.workload.remembers { client } else { client.without_session() };
     let mut client = client.with_patience(client_timeout.saturating_sub(timeout));
     let timeout = timeout.min(client_timeout);

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::{FailureKind, Level};
 use cluster::world::{ClientId, NodeId};
 
@@ -30,7 +30,7 @@ use super::workloads::{self, AtRest, Operations, Read, Versions, Workload};
 use super::{Refusal, repair};
 use crate::check::convergence::{FinalRead, KeyAtRest};
 use crate::scenario::{Check, Scenario};
-use crate::world::{ClientWorld, Simulator};
+use crate::world::Simulator;
 
 /// Within this much virtual time after the workload's end the cluster must serve every key at `all`.
 const REST_MICROS: u64 = 60_000_000;
@@ -98,7 +98,7 @@ pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scen
     let mut readers = Readers { simulator, cluster, workload, is_in_keyspace, clients, deadline, reads_least };
     for (number, node) in (FIRST_CLIENT..).zip(readers.cluster.nodes()) {
         if refusals.iter().all(|refusal| refusal.node != node) {
-            let client = Client::new(readers.simulator.client(ClientId(number), Some(node)), node);
+            let client = Requester::new(readers.simulator.client(ClientId(number), Some(node)), node);
             let client = client.in_keyspace(workload.keyspace()).without_session();
             readers.clients.insert(node, client);
         }
@@ -193,10 +193,10 @@ fn one_a_node(refusals: Vec<Refusal>) -> Vec<Refusal> {
 struct Readers {
     simulator: Simulator,
     cluster: Cluster,
-    workload: &'static dyn Operations<ClientWorld>,
+    workload: &'static dyn Operations,
     /// False if its keys are in the metadata group, where levels do not apply.
     is_in_keyspace: bool,
-    clients: BTreeMap<NodeId, Client<ClientWorld>>,
+    clients: BTreeMap<NodeId, Requester>,
     deadline: u64,
     reads_least: u32,
 }
@@ -231,7 +231,7 @@ impl Readers {
             match self.workload.read(client, read).await {
                 Ok(value) => return (*node, value.map_or(FinalRead::Absent, FinalRead::Value)),
                 Err(failure) if reads >= self.reads_least && self.simulator.now_micros() >= self.deadline => {
-                    return (*node, FinalRead::Failed(failure.reason));
+                    return (*node, FinalRead::Failed(failure.to_reason()));
                 }
                 Err(failure) if failure.kind == FailureKind::Refused || self.workload.expiry_micros().is_some() => {
                     level = answering(&self.cluster, self.workload, key).await;
@@ -253,11 +253,11 @@ impl Readers {
             let (key, value) = self.workload.probe(Bytes::from(format!("written at rest through {node}")));
             let deadline = self.simulator.now_micros() + WRITE_MICROS;
             loop {
-                let written = client.put(key.clone(), value.clone(), Level::Quorum, READ_TIMEOUT).await;
+                let written = client.put(key.clone(), value.clone(), Some(Level::Quorum), READ_TIMEOUT).await;
                 match written.result {
-                    Err(failure) if failure.unknown && failure.kind == FailureKind::Timeout => {
+                    Err(failure) if failure.is_unknown() && failure.kind == FailureKind::Timeout => {
                         if self.simulator.now_micros() >= deadline {
-                            let reason = format!("accepts no writes after healing: {}", failure.reason);
+                            let reason = format!("accepts no writes after healing: {}", failure.to_reason());
                             silent.push(Refusal { node: *node, reason });
                             break;
                         }

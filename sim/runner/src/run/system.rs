@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::metadata::Request as MetadataRequest;
 use cluster::node::Node;
 use cluster::outcome::ErrorCode;
@@ -80,14 +80,16 @@ impl<const TARGET: usize> Default for Keys<TARGET> {
 }
 
 impl<const TARGET: usize> Keys<TARGET> {
-    async fn ensure_keyspace(&self, client: &mut Client<NodeWorld>, timeout: Duration) -> Result<(), Error> {
+    async fn ensure_keyspace(&self, client: &mut Requester, timeout: Duration) -> Result<(), Error> {
         if self.has_keyspace.load(Ordering::Relaxed) {
             return Ok(());
         }
         let workload = workloads::of(&self.plan);
         for command in workload.create_keyspace(&self.plan).into_iter().chain(workload.first_commands()) {
-            match client.metadata(&MetadataRequest::Change(command), timeout).await {
-                Err(failure) if failure.code() != ErrorCode::AlreadyExists => return Err(Error::not_applied(failure)),
+            match client.administer(MetadataRequest::Change(command).into(), timeout).await {
+                Err(failure) if failure.code != ErrorCode::AlreadyExists => {
+                    return Err(Error::not_applied(failure.to_reason()));
+                }
                 _ => {}
             }
         }
@@ -102,7 +104,7 @@ impl<const TARGET: usize> Workload<Stormglass> for Keys<TARGET> {
     async fn invoke(&self, (host, node): &(Host, Node<NodeWorld>), operation: Operation) -> Result<Reply, Error> {
         let (plan, workload) = (&self.plan, workloads::operations(&self.plan));
         let timeout = Duration::from_micros(plan.cluster.coordinator_timeout_micros);
-        let mut client = Client::within(node).in_keyspace(workload.keyspace());
+        let mut client = node.requester().in_keyspace(workload.keyspace());
         self.ensure_keyspace(&mut client, timeout).await?;
         let (kind, value) = match operation.request {
             Request::Write(number) => {

@@ -9,7 +9,6 @@
 
 use std::time::Duration;
 
-use cluster::client::Client;
 use cluster::maintenance::MaintenanceTask;
 use cluster::metadata::{Command, GroupStatus, Request};
 use cluster::outcome::ErrorCode;
@@ -114,7 +113,7 @@ async fn give_up_corrupt_blocks(cluster: &Cluster) -> bool {
         if (has_one_replica || cluster.nodes().any(|other| other != node && is_rebuilding(other)))
             && let Some(serving) = cluster.member(node).serving()
         {
-            let mut client = Client::within(&serving);
+            let mut client = serving.requester();
             let scrub = client.maintain(MaintenanceTask::ScrubAcceptingLoss, Duration::from_secs(1));
             let report = cluster.unless_it_dies(scrub, Duration::from_micros(REBUILD_MICROS)).await;
             has_removed |= matches!(report, Some(Ok(report)) if report.blocks_healed > 0);

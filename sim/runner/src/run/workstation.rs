@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::restore::{Options, RestoreError, Source, restore};
 use cluster::world::NodeId;
 use engine::world::{Disk, DiskError, File, World};
@@ -38,7 +38,7 @@ impl Workstation {
     }
 
     /// Makes one attempt, which fails if it rejects a row.
-    pub(super) async fn restore(&mut self, clients: Vec<Client<ClientWorld>>, options: &Options) -> Result<(), String> {
+    pub(super) async fn restore(&mut self, clients: Vec<Requester>, options: &Options) -> Result<(), String> {
         self.attempts += 1;
         let scratch = PathBuf::from(format!("/scratch-{}", self.attempts));
         let restoring = async {

@@ -12,7 +12,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use cluster::backup::Manifest;
-use cluster::client::back_up_cluster;
+use cluster::backup::back_up_cluster;
 use cluster::metadata::CLUSTER_VERSION;
 use serde_json::json;
 use stormglass_archive::{Catalog, StoredBackup, Task};
@@ -129,7 +129,7 @@ async fn back_up_as_released_client(cluster: &Cluster, earlier: &Manifest, numbe
             replies.clear();
             for node in cluster.machines.keys() {
                 let request = serde_json::from_str(&step.to_string()).unwrap();
-                let (reply, _) = cluster.connect(*node).await.requester().backup_step(request, TIMEOUT).await.unwrap();
+                let (reply, _) = cluster.connect(*node).await.backup_step(request, TIMEOUT).await.unwrap();
                 replies.push(json!(reply));
             }
             assert!(replies.iter().all(|reply| reply == "done" || reply == "working"), "{replies:?}");

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::Client as NodeClient;
+use cluster::client::requester::Requester;
 use cluster::config::NodeConfig;
 use cluster::metadata::CLUSTER_VERSION;
 use cluster::node::Node;
@@ -105,8 +105,8 @@ impl Cluster {
     }
 
     /// A client that asks only `node`.
-    pub(super) async fn connect(&self, node: NodeId) -> NodeClient<AnyClusterWorld> {
-        NodeClient::new((self.connect)(node, String::new()).await.unwrap(), node)
+    pub(super) async fn connect(&self, node: NodeId) -> Requester {
+        Requester::new((self.connect)(node, String::new()).await.unwrap(), node)
     }
 
     /// Fails the store or `node`, and returns for how many microseconds.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use cluster::backup::Manifest;
-use cluster::client::back_up_cluster;
+use cluster::backup::back_up_cluster;
 use cluster::maintenance::MaintenanceTask;
 use cluster::metadata::{Balance, CLUSTER_VERSION, Command, Metadata, Request};
 use stormglass_client::Level;
@@ -172,7 +172,7 @@ impl Operator<'_> {
         loop {
             let failure = match back_up_cluster(id, &mut clients, &[], TIMEOUT, |_, _| ()).await {
                 Ok(made) => made.manifest.defect(),
-                Err(failure) => Some(failure.message().to_string()),
+                Err(failure) => Some(failure.message.clone()),
             };
             let Some(failure) = failure else { return };
             println!("cluster backup: {failure}");
@@ -184,7 +184,7 @@ impl Operator<'_> {
         loop {
             match self.cluster.connect(CONTACT).await.topology(TIMEOUT, false).await {
                 Ok(metadata) => return metadata,
-                Err(failure) => println!("topology: {}", failure.message()),
+                Err(failure) => println!("topology: {}", failure.message),
             }
             self.cluster.simulator.sleep_micros(SECOND_MICROS).await;
         }
@@ -200,8 +200,9 @@ impl Operator<'_> {
     async fn change(&self, command: Command, is_done: impl Fn(&Metadata) -> bool) {
         let request = Request::Change(command);
         while !is_done(&self.topology().await) {
-            if let Err(failure) = self.cluster.connect(CONTACT).await.metadata(&request, TIMEOUT).await {
-                println!("{request:?}: {}", failure.message());
+            if let Err(failure) = self.cluster.connect(CONTACT).await.administer(request.clone().into(), TIMEOUT).await
+            {
+                println!("{request:?}: {}", failure.message);
             }
             self.cluster.simulator.sleep_micros(SECOND_MICROS).await;
         }

@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::metadata::{Answer, Founding, GroupStatus, Member, Request};
 use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, NodeId};
@@ -107,21 +107,21 @@ impl Nodes {
     }
 
     /// A client with this id that can connect to every node.
-    pub(super) fn client(&self, identity: ClientId, node: NodeId) -> (Client<RealClusterWorld>, RealClusterWorld) {
+    pub(super) fn client(&self, identity: ClientId, node: NodeId) -> (Requester, RealClusterWorld) {
         let settings = TcpSettings::new(0, self.world.rng("reconnect").fork(&identity.0.to_string()));
         let network = TcpNetwork::client(identity, self.doors.clone(), settings);
         let world = RealClusterWorld::new(self.world.clone(), network);
-        (Client::new(world.clone(), node), world)
+        (Requester::new(world.clone(), node), world)
     }
 
     /// A client for the test harness.
-    pub(super) fn operator(&self, node: NodeId) -> Client<RealClusterWorld> {
+    pub(super) fn operator(&self, node: NodeId) -> Requester {
         self.client(ClientId(self.operators.fetch_add(1, Ordering::Relaxed)), node).0
     }
 
     /// A node's view of the metadata group.
     pub(super) async fn status(&self, node: NodeId) -> Option<GroupStatus> {
-        match self.operator(node).metadata(&Request::Status, ANSWER).await {
+        match self.operator(node).administer(Request::Status.into(), ANSWER).await {
             Ok(Answer::Status(status)) => Some(*status),
             _ => None,
         }
@@ -142,9 +142,11 @@ impl Nodes {
     pub(super) async fn operate(&self, request: &Request, deadline: Instant) -> bool {
         loop {
             for node in self.all().filter(|node| self.is_running(*node)) {
-                match self.operator(node).metadata(request, ANSWER).await {
+                match self.operator(node).administer(request.clone().into(), ANSWER).await {
                     Ok(_) => return true,
-                    Err(failure) if !failure.unknown && failure.kind == cluster::coordinator::FailureKind::Refused => {
+                    Err(failure)
+                        if !failure.is_unknown() && failure.kind == cluster::coordinator::FailureKind::Refused =>
+                    {
                         return false;
                     }
                     Err(_) if Instant::now() >= deadline => return false,
@@ -182,9 +184,9 @@ impl Nodes {
             partitions: plan.cluster.partition_count,
         };
         for node in self.all() {
-            let founded = self.operator(node).metadata(&Request::Found(founding.clone()), ANSWER).await;
+            let founded = self.operator(node).administer(Request::Found(founding.clone()).into(), ANSWER).await;
             founded.map_err(|failure| {
-                Failure::Environment(format!("{node} did not bootstrap a cluster: {}", failure.reason))
+                Failure::Environment(format!("{node} did not bootstrap a cluster: {}", failure.message))
             })?;
         }
         for node in self.all() {

@@ -11,10 +11,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
-use cluster::world::real::RealClusterWorld;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
@@ -83,7 +82,7 @@ fn is_quiet(at_rest: &KeyAtRest) -> bool {
 async fn wait_until_whole(nodes: &Nodes, node: NodeId, deadline: Instant) -> Option<String> {
     loop {
         let missing = match nodes.operator(node).status(ANSWER).await {
-            Err(failure) => format!("{node} does not answer: {}; {}", failure.reason, nodes.last_words(node)),
+            Err(failure) => format!("{node} does not answer: {}; {}", failure.to_reason(), nodes.last_words(node)),
             Ok(facts) => {
                 let fact =
                     |wanted: &str| facts.iter().find(|(name, _)| name == wanted).map(|(_, value)| value.as_str());
@@ -106,10 +105,10 @@ async fn write_through(nodes: &Nodes, node: NodeId, plan: &Scenario, deadline: I
     let mut client = nodes.operator(node).in_keyspace(workloads::of(plan).keyspace()).without_session();
     let (key, value) = workloads::of(plan).probe(Bytes::from(format!("written at rest through {node}")));
     loop {
-        match client.put(key.clone(), value.clone(), Level::Quorum, ANSWER).await.result {
+        match client.put(key.clone(), value.clone(), Some(Level::Quorum), ANSWER).await.result {
             Ok(_) => return None,
             Err(failure) if Instant::now() >= deadline => {
-                return Some(format!("accepts no writes after healing: {}", failure.reason));
+                return Some(format!("accepts no writes after healing: {}", failure.to_reason()));
             }
             Err(_) => sleep(LOOK).await,
         }
@@ -154,7 +153,7 @@ async fn read_through_all(
 
 /// Retries a read until it succeeds or the deadline passes.
 async fn read(
-    (client, node): (&mut Client<RealClusterWorld>, NodeId),
+    (client, node): (&mut Requester, NodeId),
     key: u32,
     plan: &Scenario,
     deadline: Instant,
@@ -165,7 +164,9 @@ async fn read(
     loop {
         match workloads::operations(plan).read_versions(client, node, read).await {
             Ok((value, versions)) => return (value.map_or(FinalRead::Absent, FinalRead::Value), versions),
-            Err(failure) if Instant::now() >= deadline => return (FinalRead::Failed(failure.reason), Versions::new()),
+            Err(failure) if Instant::now() >= deadline => {
+                return (FinalRead::Failed(failure.to_reason()), Versions::new());
+            }
             Err(_) => sleep(LOOK).await,
         }
     }

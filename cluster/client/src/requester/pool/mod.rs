@@ -110,24 +110,19 @@ struct Sent<'a>(&'a Shared, NodeId, u64);
 impl Pool {
     /// A pool that starts with `seed` and `other_seeds`, which the world's network must know, and then finds the other nodes of their data
     /// centres. It receives all frames of that network, so no other client may use it.
-    pub fn new(world: AnyClusterWorld, seed: NodeId, other_seeds: &[NodeId], routing: Routing) -> Self {
+    pub fn new(world: impl ClusterWorld, seed: NodeId, other_seeds: &[NodeId], routing: Routing) -> Self {
+        Self::start(AnyClusterWorld::new(world), seed, other_seeds, routing)
+    }
+
+    fn start(world: AnyClusterWorld, seed: NodeId, other_seeds: &[NodeId], routing: Routing) -> Self {
         let seeds = if routing == Routing::Pinned { vec![seed] } else { [&[seed], other_seeds].concat() };
-        Self::start(world, seeds, routing, 0)
-    }
-
-    /// A pool on the connection of `requester`. It continues its request numbers, which the node would otherwise take for duplicates.
-    pub(crate) fn take_over(requester: &Requester, routing: Routing) -> Self {
-        Self::start(requester.world.clone(), vec![requester.node], routing, requester.last_request)
-    }
-
-    fn start(world: AnyClusterWorld, seeds: Vec<NodeId>, routing: Routing, last_number: u64) -> Self {
         let shared = Arc::new(Shared {
             world: world.clone(),
             routes: ArcSwap::from_pointee(Routes::of_seeds(&seeds)),
             links: Mutex::new(seeds.iter().map(|seed| (*seed, Link::of_seed())).collect()),
             routing,
             seeds: ArcSwap::from_pointee(seeds),
-            last_number: AtomicU64::new(last_number),
+            last_number: AtomicU64::new(0),
             changing_metadata: tokio::sync::Mutex::default(),
             space: Notify::new(),
             throttle: Throttle::default(),

@@ -32,7 +32,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_node::client::BatchPut;
 use stormglass_node::documents::path_steps;
 use stormglass_node::limits::LimitError;
-use stormglass_node::outcome::{ErrorCode, Failure};
+use stormglass_node::outcome::{Error, ErrorCode};
 
 pub(super) use self::arguments::InputArguments;
 use self::json::{JsonLines, JsonValues};
@@ -108,15 +108,15 @@ impl From<String> for BadRow {
     }
 }
 
-impl From<Failure> for BadRow {
-    fn from(failure: Failure) -> Self {
-        Self { code: failure.code(), message: failure.message().to_string() }
+impl From<Error> for BadRow {
+    fn from(failure: Error) -> Self {
+        Self { code: failure.code, message: failure.message }
     }
 }
 
 impl From<LimitError> for BadRow {
     fn from(error: LimitError) -> Self {
-        Failure::from(error).into()
+        Error::from(error).into()
     }
 }
 

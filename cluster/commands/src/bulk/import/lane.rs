@@ -13,7 +13,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use stormglass_client::{BatchPut, Written};
 use stormglass_node::limits::MAX_BATCH_BYTES;
-use stormglass_node::outcome::{ErrorCode, Failure};
+use stormglass_node::outcome::{Error, ErrorCode};
 use tokio::sync::mpsc;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -135,7 +135,7 @@ impl Lane {
         }
     }
 
-    async fn write(&mut self, mut items: VecDeque<Item>) -> Result<Remarks, Failure> {
+    async fn write(&mut self, mut items: VecDeque<Item>) -> Result<Remarks, Error> {
         let mut remarks = Vec::new();
         let mut backoff = Backoff::new();
         while !items.is_empty() {
@@ -155,7 +155,7 @@ impl Lane {
     }
 
     /// Returns the warnings or the failure of each item.
-    async fn attempt(&mut self, batch: &[Item]) -> Result<Vec<Result<Vec<String>, Failure>>, Failure> {
+    async fn attempt(&mut self, batch: &[Item]) -> Result<Vec<Result<Vec<String>, Error>>, Error> {
         let Connection { client, nodes, .. } = &self.connection;
         let level = nodes.target.consistency;
         let mut outcomes = vec![None; batch.len()];
@@ -168,7 +168,7 @@ impl Lane {
                         let copies = read.values.iter().filter(|value| **value == item.put.value).count();
                         (copies > item.repeat).then(|| Ok(Vec::new()))
                     }
-                    Err(error) => Some(Err(error.into())),
+                    Err(error) => Some(Err(error)),
                 };
             }
         }
@@ -180,7 +180,7 @@ impl Lane {
             self.write.apply_to(client.write_batch(puts).level(level)).await?
         };
         for (outcome, written) in outcomes.iter_mut().filter(|outcome| outcome.is_none()).zip(written) {
-            *outcome = Some(written.map(|Written { warnings, .. }| warnings).map_err(Failure::from));
+            *outcome = Some(written.map(|Written { warnings, .. }| warnings));
         }
         Ok(outcomes.into_iter().map(|outcome| outcome.expect("a batch has an outcome for each item")).collect())
     }
@@ -206,9 +206,9 @@ fn next_batch(items: &mut VecDeque<Item>, batch_size: usize, model: Model) -> Ve
 /// Returns the items to send again, and the failure that decides whether to do so.
 fn settle(
     batch: Vec<Item>,
-    outcomes: Vec<Result<Vec<String>, Failure>>,
+    outcomes: Vec<Result<Vec<String>, Error>>,
     remarks: &mut Remarks,
-) -> (Vec<Item>, Option<Failure>) {
+) -> (Vec<Item>, Option<Error>) {
     let mut again = Vec::new();
     let mut failed_keys = BTreeSet::new();
     let mut failures = Vec::new();
@@ -226,18 +226,17 @@ fn settle(
             }
         }
     }
-    (again, failures.into_iter().max_by_key(|failure| (failure.code().is_caller_error(), failure.unknown)))
+    (again, failures.into_iter().max_by_key(|failure| (failure.code.is_caller_error(), failure.is_unknown())))
 }
 
-fn is_fault_of_row(failure: &Failure) -> bool {
-    let code = failure.code();
+fn is_fault_of_row(failure: &Error) -> bool {
+    let code = failure.code;
     let is_of_every_row = matches!(code, ErrorCode::KeyspaceNotFound | ErrorCode::InvalidConsistencyLevel);
-    !failure.unknown && code.is_caller_error() && !is_of_every_row
+    !failure.is_unknown() && code.is_caller_error() && !is_of_every_row
 }
 
 #[cfg(test)]
 mod tests {
-    use stormglass_node::outcome::FailureKind;
 
     use super::*;
 
@@ -251,8 +250,8 @@ mod tests {
 
     #[test]
     fn a_retried_row_is_followed_by_the_later_rows_of_its_key_and_a_bad_row_is_not_retried() {
-        let timeout = Failure::unknown(FailureKind::Timeout, "late");
-        let outcomes = vec![Err(timeout.clone()), Err(Failure::bad_request("no")), Ok(Vec::new()), Ok(Vec::new())];
+        let timeout = Error::unknown(ErrorCode::Timeout, "late");
+        let outcomes = vec![Err(timeout.clone()), Err(Error::invalid_request("no")), Ok(Vec::new()), Ok(Vec::new())];
         let mut remarks = Vec::new();
         let (again, failure) = settle(items(&["a", "b", "a", "b"]), outcomes, &mut remarks);
         assert_eq!((rows(&again), failure), (vec![1, 3], Some(timeout)));

@@ -9,7 +9,6 @@
 //!
 //! Recording a request takes four atomic additions. Everything else is computed on read.
 
-mod compat;
 mod operations;
 mod requests;
 mod samples;
@@ -20,8 +19,6 @@ pub(crate) use operations::{OperationCounters, Operations};
 pub(crate) use requests::{Ended, Requests, add_key};
 pub use samples::Sample;
 pub(crate) use samples::{Samples, Totals};
-
-pub use compat::TABLES;
 
 /// The names and descriptions of the system tables.
 pub const SYSTEM_TABLES: &[(&str, &str)] = &[

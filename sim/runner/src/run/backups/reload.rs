@@ -8,7 +8,7 @@
 use std::fmt::Display;
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
 use cluster::restore::{Existing, Options};
 use cluster::world::{ClientId, NodeId};
@@ -71,11 +71,11 @@ impl Keeper {
         }
         let keyspace = workloads::of(&self.plan).keyspace();
         let node = workstation.nodes[0];
-        let client = Client::new(self.simulator.client(ClientId(FIRST_CLIENT + 1), Some(node)), node);
+        let client = Requester::new(self.simulator.client(ClientId(FIRST_CLIENT + 1), Some(node)), node);
         let mut client = client.in_keyspace(keyspace);
         let key = Bytes::from(key_name(0));
         let newer = Bytes::from_static(b"newer than the backup");
-        while let Err(failure) = client.put(key.clone(), newer.clone(), Level::All, TIMEOUT).await.result {
+        while let Err(failure) = client.put(key.clone(), newer.clone(), Some(Level::All), TIMEOUT).await.result {
             self.pause_before_retry(deadline, &failure).await?;
         }
         let mut options = options(keyspace);
@@ -83,7 +83,7 @@ impl Keeper {
         self.reload(workstation, &options).await?;
         let deadline = self.simulator.now_micros() + PATIENCE_MICROS;
         loop {
-            match client.read(key.clone(), Level::All, TIMEOUT).await.result {
+            match client.read(key.clone(), Some(Level::All), TIMEOUT).await.result {
                 Ok(read) if read.values.contains(&newer) => return Ok(()),
                 Ok(_) => return Err(format!("a restore that keeps existing rows has replaced {}", key_name(0))),
                 Err(failure) => self.pause_before_retry(deadline, &failure).await?,
@@ -124,7 +124,7 @@ impl Keeper {
         loop {
             let client = |node: &NodeId| {
                 let id = ClientId(FIRST_CLIENT + ((workstation.attempts + 1) << 16) + u64::from(node.0));
-                Client::new(self.simulator.client(id, Some(*node)), *node)
+                Requester::new(self.simulator.client(id, Some(*node)), *node)
             };
             let clients = workstation.nodes.iter().map(client).collect();
             let failure = tokio::select! {

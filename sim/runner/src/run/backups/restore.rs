@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 use cluster::backup::{self, Manifest};
 use cluster::config::NodeConfig;
-use cluster::coordinator::{Failure, Level};
+use cluster::coordinator::Level;
 use cluster::metadata::{Command, Request};
 use cluster::world::NodeId;
 use engine::world::{Disk as _, TaskHandle as _, World as _};
@@ -217,8 +217,8 @@ impl Keeper {
         let deadline = self.simulator.now_micros() + REST_MICROS;
         loop {
             self.simulator.sleep_micros(MIXTURE_MICROS).await;
-            let read = client.get(Bytes::from_static(b"restored"), Level::ONE, TIMEOUT).await;
-            match read.result.map_err(|failure| failure.reason) {
+            let read = client.read(Bytes::from_static(b"restored"), Some(Level::ONE), TIMEOUT).await;
+            match read.result.map_err(|failure| failure.to_reason()) {
                 Ok(_) => return Err("parts of different backups have formed a cluster".to_string()),
                 Err(reason) if reason.contains("different backups") => return Ok(()),
                 Err(reason) if self.simulator.now_micros() >= deadline => {
@@ -243,7 +243,7 @@ impl Keeper {
         while !machines.values().all(is_ready) && self.simulator.now_micros() < deadline {
             for (node, _) in machines.iter().filter(|(_, machine)| machine.asks_to_accept_loss()) {
                 let client = self.clients.get_mut(node).expect("there is a client for each node");
-                drop(client.metadata(&Request::Change(Command::AcceptLoss { node: *node }), TIMEOUT).await);
+                drop(client.administer(Request::Change(Command::AcceptLoss { node: *node }).into(), TIMEOUT).await);
             }
             self.simulator.sleep_micros(10 * LOOK_MICROS).await;
         }
@@ -357,7 +357,7 @@ impl Keeper {
             self.clients.insert(near, client);
             match read {
                 Ok(value) => return Ok(value),
-                Err(Failure { reason, .. }) if simulator.now_micros() >= deadline => return Err(reason),
+                Err(error) if simulator.now_micros() >= deadline => return Err(error.to_reason()),
                 Err(_) => simulator.sleep_micros(10 * LOOK_MICROS).await,
             }
         }
@@ -367,7 +367,7 @@ impl Keeper {
         for (node, client) in std::mem::take(&mut self.clients) {
             let mut client = client.in_keyspace("");
             let (key, value) = (Bytes::from(format!("restored through {node}")), Bytes::from_static(b"restored"));
-            while let Err(failure) = client.put(key.clone(), value.clone(), Level::Quorum, TIMEOUT).await.result {
+            while let Err(failure) = client.put(key.clone(), value.clone(), Some(Level::Quorum), TIMEOUT).await.result {
                 if self.simulator.now_micros() >= deadline {
                     return Err(format!("{node} accepts no writes after the restore: {failure}"));
                 }

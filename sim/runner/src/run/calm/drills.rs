@@ -6,8 +6,9 @@ mod feeds;
 use std::ops::Bound;
 use std::path::Path;
 
+use cluster::backup::back_up_cluster;
 use cluster::cells::{Address, Family, Layout};
-use cluster::client::{self, back_up_cluster};
+use cluster::client::requester::Requester;
 use cluster::interceptor::WorkerKind;
 use cluster::maintenance::MaintenanceTask;
 use cluster::metadata::command::Command;
@@ -170,12 +171,8 @@ impl Drilled<'_, '_> {
         let client = session.client_of(self.node, "");
         let number = client.requester().backup(0, TIMEOUT).await?.last + 1;
         if self.calm.plan.cluster.metadata {
-            let mut clients = self
-                .calm
-                .cluster
-                .nodes()
-                .map(|node| (node, client::Client::new(session.new_world(node), node)))
-                .collect();
+            let mut clients =
+                self.calm.cluster.nodes().map(|node| (node, Requester::new(session.new_world(node), node))).collect();
             back_up_cluster(self.calm.cluster.placement().cluster(), &mut clients, &[], TIMEOUT, |_, _| ()).await?;
         } else {
             client.requester().backup(number, TIMEOUT).await?;

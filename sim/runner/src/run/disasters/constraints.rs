@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use cluster::Feature;
-use cluster::client::{Client, Start, Watch};
+use cluster::client::requester::Requester;
+use cluster::client::{Start, Watch};
 use cluster::coordinator::Level;
 use cluster::documents::IndexDefinition;
 use cluster::metadata::command::Command;
@@ -17,7 +18,6 @@ use cluster::outcome::{ErrorCode, Reported};
 
 use super::{Drill, SECOND, Step, TIMEOUT};
 use crate::fault::dice::one_of;
-use crate::world::NodeWorld;
 
 const KEYSPACE: &str = "constraints";
 const INDEX: &str = "by-email";
@@ -78,7 +78,7 @@ impl Drill<'_> {
             let Some(mut client) = self.client(node).map(|client| client.in_keyspace(KEYSPACE)) else { continue };
             let key = self.obligations.next_name("user");
             // The judge sees the result, which for an email is mostly a refusal.
-            let writing = client.put(key.into(), document.into(), Level::Quorum, TIMEOUT);
+            let writing = client.put(key.into(), document.into(), Some(Level::Quorum), TIMEOUT);
             self.cluster.unless_it_dies(writing, TIMEOUT).await;
         }
         let rows = self.constrained_rows().await?;
@@ -106,8 +106,8 @@ impl Drill<'_> {
         let mut rows = BTreeMap::new();
         let mut next = Some(Bytes::new());
         while let Some(from) = next {
-            let scan = async move |client: &mut Client<NodeWorld>| {
-                client.read_range(from.clone(), Bytes::new(), 100, Level::All, TIMEOUT).await
+            let scan = async move |client: &mut Requester| {
+                client.read_range(from.clone(), Bytes::new(), 100, Some(Level::All), TIMEOUT).await
             };
             let page = self.read(KEYSPACE, scan).await?;
             rows.extend(page.rows.into_iter().map(|row| (row.key, row.value)));
@@ -119,7 +119,7 @@ impl Drill<'_> {
     async fn catch_up(&mut self, copy: &mut FeedCopy) -> Step {
         for _ in 0..PAGES_MAX {
             let before = copy.watch.clone();
-            let read_page = async move |client: &mut Client<NodeWorld>| {
+            let read_page = async move |client: &mut Requester| {
                 let mut watch = before.clone();
                 let page = match client.watch(&mut watch, 100, TIMEOUT).await {
                     Err(error) if error.code == ErrorCode::CursorExpired => Ok(None),

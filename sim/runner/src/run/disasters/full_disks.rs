@@ -3,14 +3,14 @@
 //! A disk may be too full for the truncation. One that is applied must last, and must remove no row of another keyspace.
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
 use cluster::metadata::Keyspace;
 use cluster::metadata::command::Command;
 
 use super::{Drill, SECOND, Step, TIMEOUT};
 use crate::fault::dice::one_of;
-use crate::world::{DiskSettings, NodeWorld};
+use crate::world::DiskSettings;
 
 /// Longer than a node takes to notice a truncation and to reclaim its space.
 const RECLAIM_MICROS: u64 = 7 * SECOND;
@@ -65,7 +65,7 @@ impl Drill<'_> {
         for row in 0..24 {
             // Random, so that compression does not shrink it.
             let value = Bytes::from_iter((0..512).flat_map(|_| self.rng.next_u64().to_le_bytes()));
-            let writing = client.put(Bytes::from(format!("{keyspace}/{row}")), value, Level::All, TIMEOUT);
+            let writing = client.put(Bytes::from(format!("{keyspace}/{row}")), value, Some(Level::All), TIMEOUT);
             self.cluster.unless_it_dies(writing, TIMEOUT).await;
         }
     }
@@ -75,8 +75,8 @@ impl Drill<'_> {
         if self.id_of(keyspace).await? != Some(before) {
             // Every node learns the new id within this time.
             self.wait(2 * SECOND).await?;
-            let scan = async |client: &mut Client<NodeWorld>| {
-                client.read_range(Bytes::new(), Bytes::new(), 1, Level::All, TIMEOUT).await
+            let scan = async |client: &mut Requester| {
+                client.read_range(Bytes::new(), Bytes::new(), 1, Some(Level::All), TIMEOUT).await
             };
             if let Some(row) = self.read(keyspace, scan).await?.rows.first() {
                 return Err(format!("the truncated keyspace {keyspace} has the row {}", row.key.escape_ascii()));

@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use cluster::Feature;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::metadata::command::{Command, Request};
 use cluster::metadata::{Answer, GroupStatus, Metadata};
 use cluster::outcome::Error;
@@ -32,7 +32,7 @@ use self::events::Disaster;
 use self::oracles::Obligations;
 use super::nodes::Cluster;
 use crate::scenario::Scenario;
-use crate::world::{NodeWorld, Simulator};
+use crate::world::Simulator;
 
 /// The timeout of one request.
 const TIMEOUT: Duration = Duration::from_secs(1);
@@ -227,15 +227,14 @@ impl Drill<'_> {
         statuses.filter(|status| status.role == "leader" && is_newest(status)).max_by_key(|status| status.term)
     }
 
-    fn client(&self, node: NodeId) -> Option<Client<NodeWorld>> {
-        Some(Client::within(&*self.cluster.member(node).serving()?).without_session())
+    fn client(&self, node: NodeId) -> Option<Requester> {
+        Some(self.cluster.member(node).serving()?.requester().without_session())
     }
 
     /// `None` if the node does not serve or does not respond.
     async fn ask(&self, node: NodeId, request: Request) -> Option<Result<Answer, Error>> {
         let mut client = self.client(node)?;
-        let answer = self.cluster.unless_it_dies(client.administer(request, TIMEOUT), TIMEOUT).await?;
-        Some(answer.map_err(Error::from))
+        self.cluster.unless_it_dies(client.administer(request, TIMEOUT), TIMEOUT).await
     }
 
     /// Sends a command through the leader, once. Returns whether it may have been applied.

@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
 use cluster::metadata::Conflict;
 use cluster::outcome::Reported;
@@ -17,7 +17,6 @@ use cluster::world::NodeId;
 use engine::world::Rng;
 
 use super::{Drill, Round, SECOND, Step, TIMEOUT};
-use crate::world::NodeWorld;
 
 /// The nodes that were last seen to hold something. Empty if it is newer than the disaster.
 type Holders = BTreeSet<NodeId>;
@@ -112,8 +111,8 @@ impl Drill<'_> {
         keyspaces.retain(|name, _| metadata.keyspaces().get(name).is_some());
         writes.retain(|write| keyspaces.contains_key(&write.keyspace));
         for name in keyspaces.keys() {
-            let scan = async |client: &mut Client<NodeWorld>| {
-                client.read_range(Bytes::new(), Bytes::new(), 1_000, Level::All, TIMEOUT).await
+            let scan = async |client: &mut Requester| {
+                client.read_range(Bytes::new(), Bytes::new(), 1_000, Some(Level::All), TIMEOUT).await
             };
             let rows = self.read(name, scan).await?.rows;
             if let Some(row) = rows.iter().find(|row| !row.key.starts_with(format!("{name}/").as_bytes())) {
@@ -123,7 +122,7 @@ impl Drill<'_> {
         let checked = writes.len() as u64;
         let mut kept = Vec::new();
         for Write { keyspace, key, value, holders } in writes {
-            let get = async |client: &mut Client<NodeWorld>| client.read(key.clone().into(), Level::All, TIMEOUT).await;
+            let get = async |client: &mut Requester| client.read(key.clone().into(), Some(Level::All), TIMEOUT).await;
             let values = self.read(&keyspace, get).await?.values;
             if values.iter().any(|found| *found == value) {
                 kept.push(Write { keyspace, key, value, holders: Holders::new() });
@@ -140,7 +139,7 @@ impl Drill<'_> {
     pub(super) async fn read<T>(
         &mut self,
         keyspace: &str,
-        read: impl AsyncFn(&mut Client<NodeWorld>) -> Reported<T>,
+        read: impl AsyncFn(&mut Requester) -> Reported<T>,
     ) -> Step<T> {
         let mut reason = String::new();
         for _ in 0..60 {

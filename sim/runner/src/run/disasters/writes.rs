@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use cluster::client::{Changed, Client, Condition};
+use cluster::client::Condition;
+use cluster::client::requester::Changed;
 use cluster::coordinator::Level;
 use cluster::metadata::command::Command;
 use cluster::metadata::{Conflict, Keyspace, Metadata};
@@ -65,14 +66,25 @@ impl Drill<'_> {
                 Conflict::Siblings => format!("{keyspace}/{}", self.rng.below(2)),
                 Conflict::Linearizable => format!("{keyspace}/{}", self.rng.below(12)),
             };
-            let mut client = Client::within(&node).in_keyspace(&keyspace).without_session();
+            let mut client = node.requester().in_keyspace(&keyspace).without_session();
             let bytes = |text: &str| Bytes::from(text.to_string());
             let writing = async {
                 if conflict != Conflict::Linearizable {
-                    return client.put(bytes(&key), bytes(&value), Level::Quorum, TIMEOUT / 4).await.result.is_ok();
+                    return client
+                        .put(bytes(&key), bytes(&value), Some(Level::Quorum), TIMEOUT / 4)
+                        .await
+                        .result
+                        .is_ok();
                 }
-                let done =
-                    client.put_if(bytes(&key), bytes(&value), Condition::Absent, Level::Quorum, TIMEOUT / 4).await;
+                let done = client
+                    .put_or_delete_if(
+                        bytes(&key),
+                        Some(bytes(&value)),
+                        Some(Condition::Absent),
+                        Some(Level::Quorum),
+                        TIMEOUT / 4,
+                    )
+                    .await;
                 matches!(done.result, Ok(Changed::Made(_)))
             };
             if self.cluster.unless_it_dies(writing, TIMEOUT).await == Some(true) {

@@ -8,8 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use cluster::coordinator::Failure;
 use cluster::metadata::{Answer, Command, Request};
+use cluster::outcome::Error;
 use cluster::ring::Placement;
 use cluster::world::NodeId;
 
@@ -137,8 +137,8 @@ impl Recorder {
         &self,
         cluster: &Cluster,
         request: &Request,
-        answer: impl Future<Output = Option<Result<Answer, Failure>>>,
-    ) -> Option<Result<Answer, Failure>> {
+        answer: impl Future<Output = Option<Result<Answer, Error>>>,
+    ) -> Option<Result<Answer, Error>> {
         let Request::Change(Command::AcceptLoss { node } | Command::RemoveNode { node }) = request else {
             return answer.await;
         };
@@ -150,7 +150,7 @@ impl Recorder {
         let answer = answer.await;
         // A removal takes effect only once the node owns no partition, so it abandons none of the rows that move first.
         let Some(before) = before.or_else(|| (!is_too_early()).then(|| self.snapshot(cluster))) else { return answer };
-        if !matches!(&answer, Some(Err(failure)) if !failure.unknown) {
+        if !matches!(&answer, Some(Err(failure)) if !failure.is_unknown()) {
             self.keep(Snapshot { loss: Some((*node, Cause::Operator, None)), ..before });
         }
         answer

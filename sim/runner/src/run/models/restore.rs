@@ -1,7 +1,8 @@
 //! Backs the cluster up, and restores one keyspace into it under another name.
 //! The driver writes nothing meanwhile, so the copy must equal the reference.
 
-use cluster::client::{Client, back_up_cluster};
+use cluster::backup::back_up_cluster;
+use cluster::client::requester::Requester;
 use cluster::restore::Options;
 
 use super::super::workstation::Workstation;
@@ -22,9 +23,9 @@ pub(super) async fn copy(session: &mut Session, keyspace: &str) -> Result<String
 
 async fn attempt(session: &mut Session, keyspace: &str) -> Result<String, String> {
     let cluster = session.cluster.clone();
-    let mut clients = cluster.nodes().map(|node| (node, Client::new(session.new_world(node), node))).collect();
+    let mut clients = cluster.nodes().map(|node| (node, Requester::new(session.new_world(node), node))).collect();
     let backup = back_up_cluster(cluster.placement().cluster(), &mut clients, &[], TIMEOUT, |_, _| ()).await;
-    let number = backup.map_err(|failure| failure.reason)?.manifest.number;
+    let number = backup.map_err(|failure| failure.to_reason())?.manifest.number;
     let mut workstation =
         Workstation::fetch(session.new_world(session.node), &cluster, cluster.nodes().collect(), number).await?;
     let name = format!("restored-{}", session.simulator.now_micros());

@@ -11,9 +11,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::{Client, Values};
+use cluster::client::Entry;
+use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
-use cluster::world::ClusterWorld;
 
 use super::values::key_name;
 use super::{Asked, Boxed, Context, Operations, SetFindings, Workload, outcome};
@@ -33,7 +33,7 @@ impl Workload for Carts {
         "carts"
     }
 
-    fn contents(&self, read: &Values) -> Option<String> {
+    fn contents(&self, read: &Entry) -> Option<String> {
         contents(read)
     }
 
@@ -53,8 +53,8 @@ impl Workload for Carts {
     }
 }
 
-impl<W: ClusterWorld> Operations<W> for Carts {
-    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+impl Operations for Carts {
+    fn perform<'a>(&self, client: &'a mut Requester, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
         // A read would repair a replica that has forgotten its own unsynced siblings, before it creates the next one.
         let adds_blindly = context.plan.cluster.durability != Durability::Always;
         Box::pin(perform(client, order, context.levels(order), (context.timeout, adds_blindly), context.now_micros))
@@ -62,15 +62,15 @@ impl<W: ClusterWorld> Operations<W> for Carts {
 }
 
 /// The sorted union of a cart's siblings; `None` if it is empty.
-fn contents(values: &Values) -> Option<String> {
+fn contents(values: &Entry) -> Option<String> {
     let texts: Vec<String> = values.values.iter().map(|value| String::from_utf8_lossy(value).into_owned()).collect();
     let items: BTreeSet<&str> = texts.iter().flat_map(|text| text.split(' ')).filter(|item| !item.is_empty()).collect();
     (!items.is_empty()).then(|| items.into_iter().collect::<Vec<_>>().join(" "))
 }
 
 /// Reads a cart, adds an item or removes items. If `adds_blindly`, some items are added without a read.
-async fn perform<W: ClusterWorld>(
-    client: &mut Client<W>,
+async fn perform(
+    client: &mut Requester,
     order: &Order,
     (read, write): (Level, Level),
     (timeout, adds_blindly): (Duration, bool),
@@ -78,15 +78,15 @@ async fn perform<W: ClusterWorld>(
 ) -> Asked {
     let key = Bytes::from(key_name(order.key));
     if let Some((number, _)) = order.value.filter(|(number, _)| adds_blindly && number.is_multiple_of(2)) {
-        let done = client.put(key, format!("v{number}").into(), write, timeout).await;
+        let done = client.put(key, format!("v{number}").into(), Some(write), timeout).await;
         return rewritten(done, "", "");
     }
-    let found = client.get_all(key.clone(), read, timeout).await;
+    let found = client.read(key.clone(), Some(read), timeout).await;
     let cart = match found.result {
         Ok(cart) => cart,
         Err(failure) if order.kind == OperationKind::Read => return (outcome(failure), found.report).into(),
         // Nothing was written.
-        Err(failure) => return (Outcome::Fail { reason: failure.reason }, found.report).into(),
+        Err(failure) => return (Outcome::Fail { reason: failure.to_reason() }, found.report).into(),
     };
     let held = contents(&cart);
     if order.kind == OperationKind::Read {
@@ -97,7 +97,7 @@ async fn perform<W: ClusterWorld>(
     // The response time serves as a deterministic random number.
     let way = now_micros();
     if order.kind == OperationKind::Delete && way.is_multiple_of(CLEARED_ONE_IN) {
-        let done = client.delete_knowing(key, cart.context, write, timeout).await;
+        let done = client.delete_knowing(key, cart.context, Some(write), timeout).await;
         return rewritten(done, &found, &found);
     }
     let place = (way / CLEARED_ONE_IN) as usize % things.len().max(1);
@@ -105,7 +105,7 @@ async fn perform<W: ClusterWorld>(
     let added = order.value.map(|(number, _)| format!("v{number}"));
     let left = things.into_iter().filter(|thing| *thing != taken).chain(added.as_deref());
     let value = Bytes::from(left.collect::<Vec<_>>().join(" "));
-    let done = client.put_knowing(key, value, cart.context, write, timeout).await;
+    let done = client.put_knowing(key, value, cart.context, Some(write), timeout).await;
     rewritten(done, taken, &found)
 }
 

@@ -14,12 +14,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::cells::{Address, Column, Deleted, Family, Layout, Rows, Selection};
-use cluster::client::{Cell, Client};
-use cluster::coordinator::{Failure, FailureKind, Level};
-use cluster::outcome::ErrorCode;
+use cluster::client::Cell;
+use cluster::client::requester::Requester;
+use cluster::coordinator::Level;
+use cluster::outcome::{Error, ErrorCode};
 use cluster::ring::{KeyPlacement, PartitionId, Placement};
 use cluster::versioning::Row;
-use cluster::world::{ClusterWorld, NodeId};
+use cluster::world::NodeId;
 
 use super::values::{key_name, stored_value, value_text};
 use super::{Asked, Boxed, Context, Found, Operations, Read, SetFindings, Versions, Workload, outcome};
@@ -68,17 +69,17 @@ impl Workload for Cells {
     }
 }
 
-impl<W: ClusterWorld> Operations<W> for Cells {
-    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+impl Operations for Cells {
+    fn perform<'a>(&self, client: &'a mut Requester, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
         Box::pin(perform(client, order, context))
     }
 
-    fn read<'a>(&'a self, client: &'a mut Client<W>, of: Read<'a>) -> Boxed<'a, Result<Option<String>, Failure>> {
+    fn read<'a>(&'a self, client: &'a mut Requester, of: Read<'a>) -> Boxed<'a, Result<Option<String>, Error>> {
         Box::pin(async move { read(client, (of.key, of.way % 3), of.level, of.timeout, &of.now_micros).await })
     }
 
     /// A client cannot see which replicas hold which cells.
-    fn read_versions<'a>(&'a self, client: &'a mut Client<W>, node: NodeId, read: Read<'a>) -> Boxed<'a, Found> {
+    fn read_versions<'a>(&'a self, client: &'a mut Requester, node: NodeId, read: Read<'a>) -> Boxed<'a, Found> {
         Box::pin(async move {
             let value = self.read(client, read).await?;
             Ok((value.clone(), Versions::from([(node.to_string(), value)])))
@@ -143,13 +144,13 @@ pub(in crate::run) fn held(cells: Vec<(Bytes, Row)>) -> Option<HeldRow> {
 }
 
 /// Reads the latest cells of a key's row; `way` selects a row read or a kind of scan. `now_micros` may read any clock.
-async fn read<W: ClusterWorld>(
-    client: &mut Client<W>,
+async fn read(
+    client: &mut Requester,
     (key, way): (&str, u32),
     level: Level,
     timeout: Duration,
     now_micros: &impl Fn() -> u64,
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<String>, Error> {
     let row = Bytes::from(key.to_string());
     let columns = [Column { family: family(key), qualifier: None }];
     let between = |from: Bytes, until: &str| Selection {
@@ -169,15 +170,15 @@ async fn read<W: ClusterWorld>(
     loop {
         let left = Duration::from_micros(deadline.saturating_sub(now_micros()));
         if left.is_zero() {
-            return Err(Failure::not_applied(FailureKind::Timeout, "the scan timed out before the next page"));
+            return Err(Error::not_applied(ErrorCode::Timeout, "the scan timed out before the next page"));
         }
         let page = next.take().into_iter().fold(selection.clone(), Selection::after);
-        let page = client.cells(&page, level, left).await.result?;
+        let page = client.cells(&page, Some(level), left).await.result?;
         cells.extend(page.cells.into_iter().filter(|cell| cell.address.row == row));
         next = page.next;
         if next.is_none() {
             if cells.iter().any(|cell| cell.value == FLEETING) {
-                return Err(Failure::not_applied(FailureKind::Refused, READ_IS_DISCARDED));
+                return Err(Error::not_applied(ErrorCode::Unavailable, READ_IS_DISCARDED));
             }
             return Ok(contents(cells.iter().map(|cell| &cell.value[..])));
         }
@@ -185,15 +186,15 @@ async fn read<W: ClusterWorld>(
 }
 
 /// The outcome of a failed read. A reverse read must page through a row of any size.
-fn refusal(failure: Failure) -> Asked {
-    if failure.code() == ErrorCode::RowTooLarge {
-        return Asked::wrongly_rejected(format!("a page may end within a row: {}", failure.reason));
+fn refusal(failure: Error) -> Asked {
+    if failure.code == ErrorCode::RowTooLarge {
+        return Asked::wrongly_rejected(format!("a page may end within a row: {}", failure.to_reason()));
     }
     outcome(failure).into()
 }
 
 /// Performs one operation.
-async fn perform<W: ClusterWorld>(client: &mut Client<W>, order: &Order, context: Context<'_>) -> Asked {
+async fn perform(client: &mut Requester, order: &Order, context: Context<'_>) -> Asked {
     let Context { session, timeout, now_micros, follows_another, .. } = context;
     let level = context.level(order.kind);
     let key = key_name(order.key);
@@ -209,13 +210,14 @@ async fn perform<W: ClusterWorld>(client: &mut Client<W>, order: &Order, context
             // It must not have the timestamp of another client's cell, which it would replace and then delete.
             if is_aged(&key) && number % 4 == 0 && !follows_another {
                 let fleeting = Address { timestamp: address.timestamp - 1, ..address.clone() };
-                let put = client.put_cell(&fleeting, Bytes::from_static(FLEETING), level, timeout / 4).await;
-                let deleted = client.delete_cells(&Deleted::Cell(fleeting), level, timeout / 4).await;
+                let put = client.put(fleeting.key(), Bytes::from_static(FLEETING), Some(level), timeout / 4).await;
+                let deleted =
+                    client.delete_knowing(Deleted::Cell(fleeting).key(), Bytes::new(), Some(level), timeout / 4).await;
                 if let Some(failure) = put.result.err().or(deleted.result.err()) {
-                    return Outcome::Fail { reason: format!("nothing was written: {}", failure.reason) }.into();
+                    return Outcome::Fail { reason: format!("nothing was written: {}", failure.to_reason()) }.into();
                 }
             }
-            client.put_cell(&address, stored_value(number, length, true), level, timeout).await
+            client.put(address.key(), stored_value(number, length, true), Some(level), timeout).await
         }
         (_, None) => {
             let deleted = match session % 3 {
@@ -223,7 +225,7 @@ async fn perform<W: ClusterWorld>(client: &mut Client<W>, order: &Order, context
                 1 => Deleted::Family(row, family(&key)),
                 _ => Deleted::Column(row, family(&key), qualifier),
             };
-            client.delete_cells(&deleted, level, timeout).await
+            client.delete_knowing(deleted.key(), Bytes::new(), Some(level), timeout).await
         }
     };
     written.into()

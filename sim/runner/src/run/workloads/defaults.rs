@@ -11,11 +11,11 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
 use cluster::metadata::{Answer, Command, Keyspace, Request};
 use cluster::outcome::ErrorCode;
-use cluster::world::{ClientId, ClusterWorld};
+use cluster::world::ClientId;
 use engine::world::Rng;
 
 use super::{Asked, AtRest, Boxed, Context, Operations, Workload, rows};
@@ -23,7 +23,7 @@ use crate::run::arrivals::Order;
 use crate::run::members;
 use crate::run::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::{DataModel, Scenario};
-use crate::world::{ClientWorld, Simulator};
+use crate::world::Simulator;
 
 const KEYSPACE: &str = "defaults";
 
@@ -83,8 +83,8 @@ impl Workload for Defaults {
     }
 }
 
-impl<W: ClusterWorld> Operations<W> for Defaults {
-    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+impl Operations for Defaults {
+    fn perform<'a>(&self, client: &'a mut Requester, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
         // Some sessions read at `all`, whatever the default.
         let level = Some(context.level(order.kind));
         let named = level.filter(|level| *level != context.plan.workload.consistency.of(order.kind));
@@ -145,7 +145,7 @@ async fn at_rest(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> V
     let mut wrong = Vec::new();
     for node in cluster.nodes() {
         let world = simulator.client(ClientId(FIRST_CLIENT + u64::from(node.0)), Some(node));
-        let mut client = Client::new(world, node).in_keyspace(KEYSPACE).without_session();
+        let mut client = Requester::new(world, node).in_keyspace(KEYSPACE).without_session();
         while let Err(why) = uses_present_levels(cluster, plan, &mut client).await {
             if simulator.now_micros() >= end {
                 wrong.push(format!("{node} does not apply its keyspace's settings: {why}"));
@@ -158,11 +158,7 @@ async fn at_rest(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> V
 }
 
 /// Checks that a node uses the keyspace's current defaults when the client specifies no level.
-async fn uses_present_levels(
-    cluster: &Cluster,
-    plan: &Scenario,
-    client: &mut Client<ClientWorld>,
-) -> Result<(), String> {
+async fn uses_present_levels(cluster: &Cluster, plan: &Scenario, client: &mut Requester) -> Result<(), String> {
     let document = format!("keyspace/{KEYSPACE}");
     let request = Request::Read { prefix: document.clone(), after: String::new(), stale: false };
     let Some(Ok(Answer::Documents { mut documents, .. })) = cluster.operate(request, TIMEOUT).await else {
@@ -171,10 +167,10 @@ async fn uses_present_levels(
     let settings = documents.remove(&document).and_then(|found| serde_json::from_value::<Keyspace>(found).ok());
     let Keyspace { read, write, .. } = settings.ok_or("the keyspace no longer exists")?;
     let key = Bytes::from_static(REST_KEY);
-    let mut reported = vec![("reads", read, client.get(key.clone(), None, TIMEOUT).await.report)];
+    let mut reported = vec![("reads", read, client.read(key.clone(), None, TIMEOUT).await.report)];
     let put = client.put(key, Bytes::from_static(b"rest"), None, TIMEOUT).await;
     // A node whose clock is out of step refuses to coordinate writes, and reports no level.
-    let is_refused = put.result.is_err_and(|failure| failure.code() == ErrorCode::ClockSkew);
+    let is_refused = put.result.is_err_and(|failure| failure.code == ErrorCode::ClockSkew);
     if plan.clocks_in_step() || !is_refused {
         reported.push(("writes", write, put.report));
     }

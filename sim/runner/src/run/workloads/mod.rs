@@ -22,13 +22,14 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::{Client, Values};
-use cluster::coordinator::{Completed, ConsistencyReport, Failure, Level, Said};
+use cluster::client::Entry;
+use cluster::client::requester::Requester;
+use cluster::coordinator::{ConsistencyReport, Level, Said};
 use cluster::metadata::{Command, Conflict, Keyspace, Kind};
-use cluster::outcome::{Error, ErrorCode};
+use cluster::outcome::{Error, ErrorCode, Reported};
 use cluster::ring::{PartitionId, Placement};
 use cluster::versioning::Stamp;
-use cluster::world::{ClusterWorld, NodeId};
+use cluster::world::NodeId;
 use engine::world::Rng;
 
 use self::values::{stored_value, value_text};
@@ -40,7 +41,7 @@ use crate::check::lost_writes::FinalValues;
 use crate::check::removals::{Rewrite, Rewrites};
 use crate::history::{History, OperationKind, Outcome};
 use crate::scenario::{DataModel, KeyspaceKind, Scenario, WorkloadKind};
-use crate::world::{ClientWorld, Simulator};
+use crate::world::Simulator;
 
 pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
@@ -49,21 +50,15 @@ pub type Versions = BTreeMap<String, Option<String>>;
 
 /// A plan's workload.
 pub fn of(plan: &Scenario) -> &'static dyn Workload {
-    of_target(plan.workload.target)
+    operations(plan)
 }
 
-/// Inlining it would compile every workload again in the caller's crate.
-#[inline(never)]
-pub(super) fn of_target(target: WorkloadKind) -> &'static dyn Workload {
-    operations_of::<ClientWorld>(target)
-}
-
-/// A plan's workload, for the clients of a world.
-pub fn operations<W: ClusterWorld>(plan: &Scenario) -> &'static dyn Operations<W> {
+/// A plan's workload, with its requests.
+pub fn operations(plan: &Scenario) -> &'static dyn Operations {
     operations_of(plan.workload.target)
 }
 
-fn operations_of<W: ClusterWorld>(target: WorkloadKind) -> &'static dyn Operations<W> {
+pub(super) fn operations_of(target: WorkloadKind) -> &'static dyn Operations {
     match target {
         WorkloadKind::Rows => &rows::Rows(""),
         WorkloadKind::Keyspace => &rows::Rows("users"),
@@ -77,7 +72,7 @@ fn operations_of<W: ClusterWorld>(target: WorkloadKind) -> &'static dyn Operatio
 }
 
 /// The workload that knows how to read a kind of keyspace.
-pub(super) fn operations_in<W: ClusterWorld>(kind: KeyspaceKind) -> &'static dyn Operations<W> {
+pub(super) fn operations_in(kind: KeyspaceKind) -> &'static dyn Operations {
     let mut targets = WorkloadKind::ALL.iter().map(|(_, target)| *target);
     operations_of(targets.find(|target| target.kind() == Some(kind)).expect("every kind has a workload"))
 }
@@ -99,7 +94,7 @@ pub trait Workload: Sync {
     }
 
     /// The result of a read, as the history records it.
-    fn contents(&self, read: &Values) -> Option<String> {
+    fn contents(&self, read: &Entry) -> Option<String> {
         read.values.first().map(|value| value_text(value))
     }
 
@@ -190,20 +185,20 @@ pub trait Workload: Sync {
 }
 
 /// The requests of a workload.
-pub trait Operations<W: ClusterWorld>: Workload {
+pub trait Operations: Workload {
     /// Performs one operation of a session.
-    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked>;
+    fn perform<'a>(&self, client: &'a mut Requester, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked>;
 
     /// Reads a key after the workload.
-    fn read<'a>(&'a self, client: &'a mut Client<W>, read: Read<'a>) -> Boxed<'a, Result<Option<String>, Failure>> {
+    fn read<'a>(&'a self, client: &'a mut Requester, read: Read<'a>) -> Boxed<'a, Result<Option<String>, Error>> {
         Box::pin(async move {
-            let found = client.get_all(Bytes::from(read.key.to_string()), read.level, read.timeout).await;
+            let found = client.read(Bytes::from(read.key.to_string()), Some(read.level), read.timeout).await;
             found.result.map(|values| self.contents(&values))
         })
     }
 
     /// The same through `node` of a real cluster, with what a client can learn of the replicas.
-    fn read_versions<'a>(&'a self, client: &'a mut Client<W>, _node: NodeId, read: Read<'a>) -> Boxed<'a, Found> {
+    fn read_versions<'a>(&'a self, client: &'a mut Requester, _node: NodeId, read: Read<'a>) -> Boxed<'a, Found> {
         Box::pin(read_versions(client, read, |values| self.contents(values)))
     }
 }
@@ -212,7 +207,7 @@ pub trait Operations<W: ClusterWorld>: Workload {
 pub type Held = Result<Option<String>, String>;
 
 /// A key's value, and its version on each replica.
-pub type Found = Result<(Option<String>, Versions), Failure>;
+pub type Found = Result<(Option<String>, Versions), Error>;
 
 /// The circumstances of an operation.
 #[derive(Clone, Copy)]
@@ -290,15 +285,19 @@ impl From<(Outcome, Option<ConsistencyReport>)> for Asked {
     }
 }
 
-impl From<Completed<Stamp>> for Asked {
-    fn from(Completed { result, report }: Completed<Stamp>) -> Self {
+impl From<Reported<Stamp>> for Asked {
+    fn from(Reported { result, report, .. }: Reported<Stamp>) -> Self {
         let version = result.as_ref().ok().copied();
         Self { version, ..(result.map_or_else(outcome, |_| Outcome::acknowledged()), report).into() }
     }
 }
 
-pub fn outcome(failure: Failure) -> Outcome {
-    if failure.unknown { Outcome::Unknown { reason: failure.reason } } else { Outcome::Fail { reason: failure.reason } }
+pub fn outcome(failure: Error) -> Outcome {
+    if failure.is_unknown() {
+        Outcome::Unknown { reason: failure.to_reason() }
+    } else {
+        Outcome::Fail { reason: failure.to_reason() }
+    }
 }
 
 /// The command that creates a keyspace of any kind.
@@ -319,12 +318,12 @@ pub(super) fn create_keyspace(plan: &Scenario, name: String, kind: KeyspaceKind,
 }
 
 /// Reads a key, and takes the replicas' versions from the consistency report.
-async fn read_versions<W: ClusterWorld>(
-    client: &mut Client<W>,
+async fn read_versions(
+    client: &mut Requester,
     Read { key, level, timeout, .. }: Read<'_>,
-    contents: impl Fn(&Values) -> Option<String>,
+    contents: impl Fn(&Entry) -> Option<String>,
 ) -> Found {
-    let read = client.get_all(Bytes::from(key.to_string()), level, timeout).await;
+    let read = client.read(Bytes::from(key.to_string()), Some(level), timeout).await;
     let answers = read.report.into_iter().flat_map(|report| report.answers);
     let versions = answers.filter_map(|(replica, answer)| match answer.said {
         Said::Holds(version) => Some((replica.to_string(), version.map(|version| version.to_string()))),
@@ -337,5 +336,5 @@ async fn read_versions<W: ClusterWorld>(
 
 /// The outcome of a write that the database has considered and declined, which is an answer and no outage.
 fn declined(message: impl Into<String>) -> Outcome {
-    outcome(Error::not_applied(ErrorCode::ConditionFailed, message).into())
+    outcome(Error::not_applied(ErrorCode::ConditionFailed, message))
 }

@@ -7,9 +7,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::{Changed, Client, Condition, Versioned};
-use cluster::coordinator::{Completed, Level};
-use cluster::world::ClusterWorld;
+use cluster::client::requester::{Changed, Requester};
+use cluster::client::{Condition, Versioned};
+use cluster::coordinator::Level;
+use cluster::outcome::Reported;
 
 use super::values::{key_name, value_text};
 use super::{Asked, Boxed, Context, Operations, Workload, outcome, rows};
@@ -25,15 +26,15 @@ impl Workload for Registers {
     }
 }
 
-impl<W: ClusterWorld> Operations<W> for Registers {
-    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+impl Operations for Registers {
+    fn perform<'a>(&self, client: &'a mut Requester, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
         Box::pin(perform(client, order, context.levels(order), context.timeout))
     }
 }
 
 /// Performs one operation. For a compare-and-set, also returns the expected value.
-pub(super) async fn perform<W: ClusterWorld>(
-    client: &mut Client<W>,
+pub(super) async fn perform(
+    client: &mut Requester,
     order: &Order,
     (read, write): (Level, Level),
     timeout: Duration,
@@ -41,17 +42,17 @@ pub(super) async fn perform<W: ClusterWorld>(
     // Deletes have no value number, so the key decides: odd keys are deleted conditionally.
     let way = order.value.map_or(u64::from(order.key), |(number, _)| number) % 8;
     if order.kind == OperationKind::Read || way.is_multiple_of(2) {
-        return rows::perform(client, order, write, timeout, true).await;
+        return rows::perform(client, order, Some(write), timeout, true).await;
     }
     let key = Bytes::from(key_name(order.key));
     let there = if way == 7 {
         Versioned { value: None, version: None }
     } else {
-        let found = client.get(key.clone(), read, timeout).await;
+        let found = client.read(key.clone(), Some(read), timeout).await;
         match found.result {
-            Ok(there) => there,
+            Ok(entry) => Versioned { value: entry.value().cloned(), version: entry.version },
             // Nothing was written.
-            Err(failure) => return (Outcome::Fail { reason: failure.reason }, found.report).into(),
+            Err(failure) => return (Outcome::Fail { reason: failure.to_reason() }, found.report).into(),
         }
     };
     let condition = match (&there.value, there.version) {
@@ -61,10 +62,8 @@ pub(super) async fn perform<W: ClusterWorld>(
     };
     let expected = there.value.as_deref().map(value_text);
     let compared = if let Condition::Value(value) = &condition { Some(value.clone()) } else { None };
-    let Completed { result, report } = match order.stored(true) {
-        Some(value) => client.put_if(key, value, condition, write, timeout).await,
-        None => client.delete_if(key, condition, write, timeout).await,
-    };
+    let Reported { result, report, .. } =
+        client.put_or_delete_if(key, order.stored(true), Some(condition), Some(write), timeout).await;
     let (asked, found): (Asked, _) = match result {
         Ok(Changed::Made(_)) => ((Outcome::acknowledged(), report).into(), None),
         Ok(Changed::Differs(there)) => {

@@ -5,9 +5,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::{Client, Versioned};
+use cluster::client::requester::Requester;
+use cluster::client::{Entry, Search};
 use cluster::coordinator::Level;
-use cluster::world::ClusterWorld;
 
 use super::values::{key_name, value_text};
 use super::{Asked, Boxed, Context, Operations, Workload, outcome};
@@ -24,15 +24,15 @@ impl Workload for Rows {
     }
 }
 
-impl<W: ClusterWorld> Operations<W> for Rows {
-    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+impl Operations for Rows {
+    fn perform<'a>(&self, client: &'a mut Requester, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
         Box::pin(perform_at(client, order, Some(context.level(order.kind)), context))
     }
 }
 
 /// Performs an operation at a level, or at the keyspace's default.
-pub(super) async fn perform_at<W: ClusterWorld>(
-    client: &mut Client<W>,
+pub(super) async fn perform_at(
+    client: &mut Requester,
     order: &Order,
     level: Option<Level>,
     Context { plan, session, timeout, now_micros, .. }: Context<'_>,
@@ -52,23 +52,23 @@ pub(super) async fn perform_at<W: ClusterWorld>(
 }
 
 /// Sends one operation.
-pub(super) async fn perform<W: ClusterWorld>(
-    client: &mut Client<W>,
+pub(super) async fn perform(
+    client: &mut Requester,
     order: &Order,
-    level: impl Into<Option<Level>>,
+    level: Option<Level>,
     timeout: Duration,
     compressible: bool,
 ) -> Asked {
     let key = Bytes::from(key_name(order.key));
     match (order.kind, order.stored(compressible)) {
         (OperationKind::Read, _) => {
-            let read = client.get(key, level, timeout).await;
-            let value = |read: Versioned| Outcome::Ok { value: read.value.as_deref().map(value_text) };
+            let read = client.read(key, level, timeout).await;
+            let value = |read: Entry| Outcome::Ok { value: read.value().map(|value| value_text(value)) };
             (read.result.map_or_else(outcome, value), read.report).into()
         }
         (OperationKind::Write, Some(value)) => client.put(key, value, level, timeout).await.into(),
         (OperationKind::Write, None) => unreachable!("every write has a value"),
-        (OperationKind::Delete, _) => client.delete(key, level, timeout).await.into(),
+        (OperationKind::Delete, _) => client.delete_knowing(key, Bytes::new(), level, timeout).await.into(),
     }
 }
 
@@ -82,9 +82,9 @@ struct Scan<'s> {
 impl Scan<'_> {
     /// Each page is a request with its own `timeout`, and the whole scan ends after `total`. The scan has no end key, so a page must be
     /// correct however far it extends.
-    async fn find<W: ClusterWorld>(
+    async fn find(
         self,
-        client: &mut Client<W>,
+        client: &mut Requester,
         key: &str,
         level: Option<Level>,
         (timeout, total): (Duration, Duration),
@@ -97,13 +97,17 @@ impl Scan<'_> {
             if left.is_zero() {
                 return Outcome::Fail { reason: "the scan timed out before the next page".to_string() };
             }
-            let page = match client.scan(from, Bytes::new(), self.rows_a_page, level, left).await.result {
+            let page = match client
+                .search_unversioned(&Search::keys(from, Bytes::new()), Bytes::new(), self.rows_a_page, level, left)
+                .await
+                .result
+            {
                 Ok(page) => page,
                 Err(failure) => return outcome(failure),
             };
-            let found = page.rows.iter().find(|(found, _)| found == key.as_bytes());
+            let found = page.rows.iter().find(|row| row.key == key.as_bytes());
             match (found, page.next) {
-                (Some((_, value)), _) => return Outcome::Ok { value: Some(value_text(value)) },
+                (Some(row), _) => return Outcome::Ok { value: Some(value_text(&row.value)) },
                 (None, Some(next)) if *next <= *key.as_bytes() => from = next,
                 (None, _) => return Outcome::Ok { value: None },
             }

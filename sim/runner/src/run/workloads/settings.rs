@@ -4,10 +4,10 @@
 
 use std::time::Duration;
 
-use cluster::client::Client;
-use cluster::coordinator::Failure;
+use cluster::client::requester::Requester;
 use cluster::metadata::{Answer, Command, Request};
-use cluster::world::{ClusterWorld, NodeId};
+use cluster::outcome::Error;
+use cluster::world::NodeId;
 
 use super::values::{key_name, stored_value, value_text};
 use super::{Asked, Boxed, Context, Found, Held, Operations, Read, Versions, Workload, outcome};
@@ -43,18 +43,18 @@ impl Workload for Settings {
     }
 }
 
-impl<W: ClusterWorld> Operations<W> for Settings {
-    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+impl Operations for Settings {
+    fn perform<'a>(&self, client: &'a mut Requester, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
         let compressible = context.plan.workload.compressible;
         Box::pin(async move { (perform(client, order, context.timeout, compressible).await, None).into() })
     }
 
-    fn read<'a>(&'a self, client: &'a mut Client<W>, of: Read<'a>) -> Boxed<'a, Result<Option<String>, Failure>> {
+    fn read<'a>(&'a self, client: &'a mut Requester, of: Read<'a>) -> Boxed<'a, Result<Option<String>, Error>> {
         Box::pin(read(client, of.key, of.timeout, false))
     }
 
     /// The linearizable read comes first, and ensures that the node has applied all earlier changes.
-    fn read_versions<'a>(&'a self, client: &'a mut Client<W>, node: NodeId, of: Read<'a>) -> Boxed<'a, Found> {
+    fn read_versions<'a>(&'a self, client: &'a mut Requester, node: NodeId, of: Read<'a>) -> Boxed<'a, Found> {
         Box::pin(async move {
             let agreed = read(client, of.key, of.timeout, false).await?;
             Ok((agreed, Versions::from([(node.to_string(), read(client, of.key, of.timeout, true).await?)])))
@@ -63,12 +63,7 @@ impl<W: ClusterWorld> Operations<W> for Settings {
 }
 
 /// Sends one operation; returns how it ended.
-async fn perform<W: ClusterWorld>(
-    client: &mut Client<W>,
-    order: &Order,
-    timeout: Duration,
-    compressible: bool,
-) -> Outcome {
+async fn perform(client: &mut Requester, order: &Order, timeout: Duration, compressible: bool) -> Outcome {
     let name = key_name(order.key);
     if order.kind == OperationKind::Read {
         let read = read(client, &name, timeout, false).await;
@@ -77,18 +72,13 @@ async fn perform<W: ClusterWorld>(
     let value = order.value.map(|(number, length)| stored_value(number, length, compressible));
     let value = value.map(|value| String::from_utf8_lossy(&value).into_owned());
     let request = Request::Change(Command::Set { name, value, expected: None });
-    client.metadata(&request, timeout).await.map_or_else(outcome, |_| Outcome::acknowledged())
+    client.administer(request.into(), timeout).await.map_or_else(outcome, |_| Outcome::acknowledged())
 }
 
 /// Returns the name of a setting's value. A `stale` read takes it from the contacted node.
-async fn read<W: ClusterWorld>(
-    client: &mut Client<W>,
-    name: &str,
-    timeout: Duration,
-    stale: bool,
-) -> Result<Option<String>, Failure> {
+async fn read(client: &mut Requester, name: &str, timeout: Duration, stale: bool) -> Result<Option<String>, Error> {
     let request = Request::Read { prefix: format!("setting/{name}"), after: String::new(), stale };
-    client.metadata(&request, timeout).await.map(|answer| value_of(answer, name))
+    client.administer(request.into(), timeout).await.map(|answer| value_of(answer, name))
 }
 
 /// A possibly stale read of a setting, directly from one simulated node.
@@ -97,9 +87,9 @@ async fn held(cluster: &Cluster, node: NodeId, name: &str) -> Result<Option<Stri
     let group = serving.group().ok_or("the node has no metadata group")?;
     let request = Request::Read { prefix: format!("setting/{name}"), after: String::new(), stale: true };
     let patience = Duration::from_secs(1);
-    let answer = cluster.unless_it_dies(group.request(request, (0, 0), patience), patience).await;
+    let answer = cluster.unless_it_dies(group.execute(request.into(), (0, 0), patience), patience).await;
     let answer = answer.ok_or("the node does not answer")?;
-    answer.map(|answer| value_of(answer, name)).map_err(|failure| failure.reason)
+    answer.map(|answer| value_of(answer, name)).map_err(|failure| failure.to_reason())
 }
 
 fn value_of(answer: Answer, name: &str) -> Option<String> {

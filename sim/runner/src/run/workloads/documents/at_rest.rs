@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use cluster::client::Client;
 use cluster::metadata::{Command, MigrationStep};
 use cluster::wire::MigrationState;
 use cluster::world::NodeId;
@@ -129,7 +128,7 @@ async fn rewritten(
     loop {
         let mut states = Vec::new();
         for serving in cluster.nodes().filter_map(|node| cluster.member(node).serving()) {
-            let mut client = Client::within(&serving);
+            let mut client = serving.requester();
             let state =
                 cluster.unless_it_dies(client.migration(KEYSPACE, Duration::from_secs(1)), Duration::from_secs(1));
             states.extend(state.await.and_then(Result::ok).flatten().filter(&counts));

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::Client;
+use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
 use cluster::documents::{IndexOn, Reshape};
 use cluster::metadata::{Command, KeyspaceSchema, MigrationStep, Request};
@@ -121,13 +121,13 @@ fn write_meanwhile(simulator: &Simulator, cluster: &Cluster, at: u64) {
         let (simulator, id) = (simulator.clone(), ClientId(CLIENT_MEANWHILE + at * WRITERS_MEANWHILE + writer));
         drop(simulator.clone().spawn(async move {
             let mut client =
-                Client::new(simulator.client(id, Some(node)), node).in_keyspace(KEYSPACE).without_session();
+                Requester::new(simulator.client(id, Some(node)), node).in_keyspace(KEYSPACE).without_session();
             // Outside the ranges that the group queries and the scans cover.
             let name = format!("early-{writer}");
             let document = Bytes::from(json!({ "of": name, "group": -1 }).to_string());
             for _ in 0..4 {
                 let (key, document) = (Bytes::from(name.clone()), document.clone());
-                let _ = client.put(key, document, Level::Quorum, Duration::from_millis(100)).await;
+                let _ = client.put(key, document, Some(Level::Quorum), Duration::from_millis(100)).await;
             }
             simulator.end_client(id);
         }));
@@ -177,7 +177,7 @@ pub(super) async fn ask(cluster: &Cluster, command: Command) -> bool {
     match cluster.operate(Request::Change(command), Duration::from_secs(1)).await {
         Some(Ok(_)) => true,
         // An earlier attempt succeeded, but its response was lost.
-        Some(Err(failure)) => matches!(failure.code(), ErrorCode::AlreadyExists | ErrorCode::IndexNotFound),
+        Some(Err(failure)) => matches!(failure.code, ErrorCode::AlreadyExists | ErrorCode::IndexNotFound),
         None => false,
     }
 }

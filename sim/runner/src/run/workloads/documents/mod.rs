@@ -19,12 +19,13 @@ mod patches;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::{Client, Patched, Wanted};
+use cluster::client::requester::{Patched, Requester};
+use cluster::client::{Search, Wanted};
 use cluster::coordinator::Level;
 use cluster::documents::{DocumentError, Patch};
 use cluster::metadata::Command;
 use cluster::outcome::ErrorCode;
-use cluster::world::{ClusterWorld, NodeId};
+use cluster::world::NodeId;
 use engine::world::Rng;
 use serde_json::{Value, json};
 
@@ -102,13 +103,13 @@ impl Workload for Documents {
     }
 }
 
-impl<W: ClusterWorld> Operations<W> for Documents {
-    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+impl Operations for Documents {
+    fn perform<'a>(&self, client: &'a mut Requester, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
         let Context { session, timeout, .. } = context;
         Box::pin(perform(client, order, context.levels(order), timeout, session))
     }
 
-    fn read_versions<'a>(&'a self, client: &'a mut Client<W>, _: NodeId, read: Read<'a>) -> Boxed<'a, Found> {
+    fn read_versions<'a>(&'a self, client: &'a mut Requester, _: NodeId, read: Read<'a>) -> Boxed<'a, Found> {
         Box::pin(async move {
             let (value, versions) = super::read_versions(client, read, |values| self.contents(values)).await?;
             let value = match find(client, read.key, read.level, read.timeout, SESSION_BY_KEY).await {
@@ -147,8 +148,8 @@ pub(super) fn name_in(document: &[u8]) -> Option<String> {
 }
 
 /// Performs one operation. For a compare-and-set, also returns the expected value.
-async fn perform<W: ClusterWorld>(
-    client: &mut Client<W>,
+async fn perform(
+    client: &mut Requester,
     order: &Order,
     (read, write): (Level, Level),
     timeout: Duration,
@@ -160,7 +161,7 @@ async fn perform<W: ClusterWorld>(
             match found {
                 Some(outcome) => outcome.into(),
                 // The query was inconclusive, for example because the index is not built yet. Fall back to a get.
-                None => rows::perform(client, order, read, timeout, true).await,
+                None => rows::perform(client, order, Some(read), timeout, true).await,
             }
         }
         (OperationKind::Write, Some((number, length))) if matches!(number % 8, 2 | 4) => {
@@ -182,8 +183,8 @@ async fn perform<W: ClusterWorld>(
 }
 
 /// Changes a document in one of several ways. Returns no report: it would cover only the last request, which had a shorter timeout.
-async fn patch<W: ClusterWorld>(
-    client: &mut Client<W>,
+async fn patch(
+    client: &mut Requester,
     key: u32,
     (mut changes, number): (Value, u64),
     level: Level,
@@ -193,7 +194,7 @@ async fn patch<W: ClusterWorld>(
     let (patch, timeout) = match number % 32 {
         2 => {
             let in_vain = Patch::Operations(Bytes::from(patches::in_vain(number)));
-            match client.patch(key.clone(), &in_vain, None, level, timeout / 2).await.result {
+            match client.patch(key.clone(), &in_vain, None, Some(level), timeout / 2).await.result {
                 Ok(Patched::Refused(_)) => {}
                 // The patch should have been rejected. It wrote an invalid value, which any later read exposes.
                 Ok(_) => return Outcome::acknowledged().into(),
@@ -204,7 +205,7 @@ async fn patch<W: ClusterWorld>(
         10 => {
             // Nodes accept this until they learn of the schema.
             changes[patches::NOTE] = "matches no schema".into();
-            let put = client.put(key, Bytes::from(changes.to_string()), level, timeout).await;
+            let put = client.put(key, Bytes::from(changes.to_string()), Some(level), timeout).await;
             return put.result.map_or_else(outcome, |_| Outcome::acknowledged()).into();
         }
         18 | 26 => (Patch::Operations(Bytes::from(patches::operations(&changes, number))), timeout),
@@ -214,7 +215,7 @@ async fn patch<W: ClusterWorld>(
             (Patch::Merge(Bytes::from(changes.to_string())), timeout)
         }
     };
-    match client.patch(key, &patch, None, level, timeout).await.result {
+    match client.patch(key, &patch, None, Some(level), timeout).await.result {
         Ok(Patched::Made { .. }) => Outcome::acknowledged().into(),
         // A maximum-size value can make the document too large.
         Ok(Patched::Refused(error)) if error != nothing_to_change() && !matches!(error, DocumentError::TooLarge(_)) => {
@@ -231,13 +232,7 @@ fn nothing_to_change() -> DocumentError {
 }
 
 /// Reads a document through an index; `None` if the query is inconclusive.
-async fn find<W: ClusterWorld>(
-    client: &mut Client<W>,
-    name: &str,
-    level: Level,
-    timeout: Duration,
-    session: u32,
-) -> Option<Outcome> {
+async fn find(client: &mut Requester, name: &str, level: Level, timeout: Duration, session: u32) -> Option<Outcome> {
     let by_key = session % 3 == 1;
     let on = if session % 6 == 5 { BY_ITEM } else { BY_GROUP };
     let wanted = match by_key {
@@ -247,29 +242,32 @@ async fn find<W: ClusterWorld>(
     let limit = if by_key || (session / 6).is_multiple_of(2) { 1_000 } else { PAGE };
     let (mut from, mut place) = (Bytes::new(), 0);
     loop {
-        let found = match client.query(&wanted, from.clone(), limit, level, timeout).await.result {
+        let found = match client
+            .search_unversioned(&Search::index(wanted.clone()), from.clone(), limit, Some(level), timeout)
+            .await
+            .result
+        {
             Ok(found) => found,
-            Err(failure) if failure.unknown => return Some(outcome(failure)),
+            Err(failure) if failure.is_unknown() => return Some(outcome(failure)),
             Err(_) => return None,
         };
         let wrong = |what: String| {
             Some(Outcome::Ok { value: Some(format!("{what} in the result of a query on {}", wanted.on)) })
         };
-        let mut same = found.documents.iter().filter(|(found, _)| found == name.as_bytes());
+        let mut same = found.rows.iter().filter(|row| row.key == name.as_bytes());
         let document = same.next();
-        if let Some((other, _)) =
-            same.next().or_else(|| found.documents.iter().find(|(other, _)| by_key && other != name.as_bytes()))
+        if let Some(other) = same.next().or_else(|| found.rows.iter().find(|row| by_key && row.key != name.as_bytes()))
         {
-            return wrong(format!("{} in addition to {name}", String::from_utf8_lossy(other)));
+            return wrong(format!("{} in addition to {name}", String::from_utf8_lossy(&other.key)));
         }
-        for (_, document) in found.documents.iter().filter(|_| !by_key) {
-            let before = std::mem::replace(&mut place, place_of(document, on));
+        for row in found.rows.iter().filter(|_| !by_key) {
+            let before = std::mem::replace(&mut place, place_of(&row.value, on));
             if place < before {
                 return wrong(format!("{place} listed after {before}"));
             }
         }
         match (document, found.next) {
-            (Some((_, document)), _) => return Some(Outcome::Ok { value: Some(value_text(document)) }),
+            (Some(row), _) => return Some(Outcome::Ok { value: Some(value_text(&row.value)) }),
             (None, None) if from.is_empty() => return Some(Outcome::Ok { value: None }),
             // The document may have moved from an unread page to one already read.
             (None, None) => return None,

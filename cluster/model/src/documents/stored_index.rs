@@ -1,4 +1,4 @@
-//! The released definition of an index, which is also how one is stored and shown.
+//! The definition of an index as it is stored and shown.
 //! Its one path holds all pointers of a compound index. The separator is invalid in a pointer, so older builds reject such an index.
 
 use serde::{Deserialize, Serialize};
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_definition_is_stored_in_its_released_form() {
+    fn a_definition_is_stored_with_one_path() {
         for (paths, golden) in [
             (&["a ~ b"][..], r#"{"on":"a ~ b","range":true,"each":false}"#),
             (&["a ~ b", "c.d/e"], r#"{"on":"/a ~0 b ~ /c/d~1e","range":true,"each":false}"#),

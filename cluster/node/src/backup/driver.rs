@@ -15,14 +15,14 @@ use stormglass_client::requester::Requester;
 use stormglass_world::any::{AnyClusterWorld, BoxFuture};
 use stormglass_world::{Clock, World};
 
-use super::{Client, Relay};
 use crate::api::malformed;
 use crate::backup::{BackupReply, BackupRequest, Coverage, Manifest};
 use crate::metadata::command::Request;
 use crate::metadata::{Answer, GroupStatus, Metadata};
-use crate::outcome::{Error, ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode, FailureKind};
+use crate::relay::Relay;
 use crate::wire::BackupState;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// The interval between polls of the nodes.
 const POLL: Duration = Duration::from_millis(50);
@@ -52,17 +52,17 @@ pub struct ClusterBackup {
 /// # Errors
 ///
 /// Nothing was started: a node is unreachable or is not the expected member. Later failures are reported in the result.
-pub async fn back_up_cluster<W: ClusterWorld>(
+pub async fn back_up_cluster(
     cluster: u64,
-    clients: &mut BTreeMap<NodeId, Client<W>>,
+    clients: &mut BTreeMap<NodeId, Requester>,
     without: &[NodeId],
     timeout: Duration,
     mut progress: impl FnMut(u64, u64),
-) -> Result<ClusterBackup, Failure> {
-    let requesters = clients.iter_mut().map(|(node, client)| (*node, &mut client.requester)).collect();
+) -> Result<ClusterBackup, Error> {
+    let requesters = clients.iter_mut().map(|(node, client)| (*node, client)).collect();
     let relay = Relay::new();
     let backup = start(cluster, requesters, without, timeout, &relay);
-    Ok(relay.run(backup, |(done, total)| progress(done, total)).await?)
+    relay.run(backup, |(done, total)| progress(done, total)).await
 }
 
 /// The bytes done, and their total.

@@ -1,5 +1,5 @@
 //! The error code of a refused connection.
-//! [`Ending`] cannot gain a variant, and older nodes send a refusal as text, so the code is a suffix as in `failure.rs`.
+//! A node sends a refusal as text, so the code is its suffix, as in [`Error::to_reason`].
 
 use stormglass_protocol::outcome::{Error, ErrorCode};
 
