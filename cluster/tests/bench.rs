@@ -29,7 +29,7 @@ fn a_history_has_no_values_of_earlier_runs() {
 }
 
 #[test]
-fn options_that_do_not_apply_get_a_warning() {
+fn options_that_do_not_apply_are_refused() {
     with_node(|run, folder| {
         assert_eq!(run(&format!("bench --operations 5 --clients 2 --acked {folder}/a")).err, "");
         let cases = [
@@ -43,8 +43,8 @@ fn options_that_do_not_apply_get_a_warning() {
         ];
         let no_node = stormglass(&["bench", "--verify", &format!("{folder}/missing"), "--workload", "c"]);
         assert!(no_node.err.contains("--workload has no effect"), "{no_node:?}");
-        for (printed, warning) in cases {
-            assert!(printed.code == 0 && printed.err.contains(warning), "{printed:?}");
+        for (printed, complaint) in cases {
+            assert!(printed.code == 2 && printed.err.contains(complaint), "{printed:?}");
         }
     });
 }

@@ -5,13 +5,13 @@ use std::path::Path;
 use std::pin::Pin;
 use std::process::ExitCode;
 
+use clap::error::ErrorKind;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::arguments::unused;
+use crate::arguments::inapplicable;
 use crate::cluster::arguments::Cluster;
 use crate::cluster::metadata::Metadata;
 use crate::data::arguments::{Delete, Get, Put};
-use crate::data::keys::warn;
 use crate::data::scan::Scan;
 use crate::diagnose::health::Health;
 use crate::diagnose::ring::Ring;
@@ -84,10 +84,13 @@ pub(crate) enum Chosen {
     Extension { uses_credentials: bool, running: Running },
 }
 
-/// Parses the arguments of this process, and warns of those that have no effect.
+/// Parses the arguments of this process, and refuses those that have no effect.
 pub(crate) fn parse(extension: &Extension) -> Result<(Arguments, Chosen), clap::Error> {
     let mut declared = with_groups(declaration(extension));
     let matches = declared.try_get_matches_from_mut(local::with_long_options(std::env::args_os()))?;
+    if let Some(complaint) = inapplicable::find(&declared, &matches) {
+        return Err(clap::Error::raw(ErrorKind::ArgumentConflict, format!("{complaint}\n")));
+    }
     let arguments = Arguments::from_arg_matches(&matches)?;
     let command = if matches.subcommand_name().is_some_and(Command::has_subcommand) {
         Chosen::Own(Box::new(Command::from_arg_matches(&matches)?))
@@ -95,7 +98,6 @@ pub(crate) fn parse(extension: &Extension) -> Result<(Arguments, Chosen), clap::
         let (uses_credentials, running) = (extension.parse)(&matches, arguments.json)?;
         Chosen::Extension { uses_credentials, running }
     };
-    unused::warnings(&declared, &matches).iter().for_each(|warning| warn(warning, arguments.json));
     Ok((arguments, command))
 }
 

@@ -2,7 +2,7 @@
 //! Values are parsed without I/O where possible; clap rejects invalid ones with exit code 2.
 
 pub mod engine;
-pub(crate) mod unused;
+pub(crate) mod inapplicable;
 
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
