@@ -19,6 +19,7 @@ mod features;
 mod full_runs;
 mod histories;
 mod lints;
+mod manual;
 mod museum;
 mod planning;
 mod program;
