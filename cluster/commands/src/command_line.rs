@@ -17,14 +17,13 @@ use crate::diagnose::health::Health;
 use crate::diagnose::ring::Ring;
 use crate::error::Failed;
 use crate::keyspace::arguments::Keyspace;
-use crate::output::wrapped_at;
 use crate::serve::arguments::Serve;
 use crate::serve::local::{self, Local};
 use crate::storage::arguments::{
     Backup, Backups, Checkpoint, ExplainKey, Inspect, Maintain, Restore, Statistics, Verify,
 };
 
-/// The headings of `stormglass --help`. clap cannot group subcommands, so `with_groups` lists them.
+/// The headings of `stormglass --help`.
 pub const GROUPS: [(&str, &[&str]); 9] = [
     ("Run a node", &["serve", "local", "demo"]),
     (
@@ -55,9 +54,6 @@ pub const GROUPS: [(&str, &[&str]); 9] = [
     ("Measure performance", &["bench", "experiment"]),
     ("Install", &["completions", "manuals"]),
 ];
-
-/// The column at which a command's description starts.
-const INDENT: usize = 14;
 
 /// A command that has begun.
 pub type Running = Pin<Box<dyn Future<Output = Result<ExitCode, Failed>>>>;
@@ -103,23 +99,7 @@ pub(crate) fn parse(extension: &Extension) -> Result<(Arguments, Chosen), clap::
 
 /// Lists the commands under their headings.
 pub fn with_groups(command: clap::Command) -> clap::Command {
-    let header = command.get_styles().get_header();
-    let literal = command.get_styles().get_literal();
-    let mut list = String::new();
-    for (heading, names) in GROUPS {
-        list += &format!("{header}{heading}:{header:#}\n");
-        for subcommand in names.iter().filter_map(|name| command.find_subcommand(name)) {
-            let mut about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
-            about.extend(subcommand.get_visible_aliases().map(|alias| format!(" [alias: {alias}]")));
-            let about = wrapped_at(&about, 80 - INDENT).join(&format!("\n{:INDENT$}", ""));
-            list += &format!("  {literal}{:width$}{literal:#}{about}\n", subcommand.get_name(), width = INDENT - 2);
-        }
-        list.push('\n');
-    }
-    let template = format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{list}{header}Options:{header:#}\n{{options}}{{after-help}}"
-    );
-    command.help_template(template)
+    stormglass_help::with_groups(command, &GROUPS)
 }
 
 /// A Dynamo-style database node and its administration tools.

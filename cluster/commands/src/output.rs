@@ -8,6 +8,8 @@ use std::sync::OnceLock;
 
 use stormglass_node::coordinator::{ConsistencyReport, Level, Said};
 
+pub(crate) use stormglass_help::wrapped_at;
+
 /// The first failure to write to standard output.
 static UNWRITTEN: OnceLock<io::Error> = OnceLock::new();
 
@@ -102,21 +104,6 @@ pub(crate) fn counted(count: u64, one: &str, many: &str) -> String {
 /// Wraps text at 80 columns.
 pub fn wrapped(text: &str) -> Vec<String> {
     wrapped_at(text, 80)
-}
-
-/// Wraps text at `width` columns.
-pub(crate) fn wrapped_at(text: &str, width: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    for word in text.split(' ') {
-        let last = lines.last_mut().expect("`lines` is never empty");
-        if last.len() + word.len() >= width {
-            lines.push(word.to_string());
-        } else {
-            last.push_str(if last.is_empty() { "" } else { " " });
-            last.push_str(word);
-        }
-    }
-    lines
 }
 
 /// `part / whole`, rounded to three decimals; `None` if `whole` is 0.

@@ -1,11 +1,49 @@
-//! What `stormglass` and `storm` print about themselves: their build, and examples that can be pasted from a terminal of 80 columns.
-//! It has no modules.
+//! What `stormglass` and `storm` print about themselves: their build, their commands in groups, and examples that can be pasted
+//! from a terminal of 80 columns. It has no modules.
 
 /// The version, and the commit of a release build.
 pub const BUILD: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("STORMGLASS_BUILD"), ")");
 
 const COLUMNS: usize = 80;
 const CONTINUED: &str = " \\";
+
+/// Lists the commands under the headings of `groups`, which clap cannot do.
+pub fn with_groups(command: clap::Command, groups: &[(&str, &[&str])]) -> clap::Command {
+    let header = command.get_styles().get_header();
+    let literal = command.get_styles().get_literal();
+    let width = groups.iter().flat_map(|(_, names)| *names).map(|name| name.len() + 1).max().unwrap_or(0);
+    let indent = width + 2;
+    let mut list = String::new();
+    for (heading, names) in groups {
+        list += &format!("{header}{heading}:{header:#}\n");
+        for subcommand in names.iter().filter_map(|name| command.find_subcommand(name)) {
+            let mut about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
+            about.extend(subcommand.get_visible_aliases().map(|alias| format!(" [alias: {alias}]")));
+            let about = wrapped_at(&about, COLUMNS - indent).join(&format!("\n{:indent$}", ""));
+            list += &format!("  {literal}{:width$}{literal:#}{about}\n", subcommand.get_name());
+        }
+        list.push('\n');
+    }
+    let template = format!(
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{list}{header}Options:{header:#}\n{{options}}{{after-help}}"
+    );
+    command.help_template(template)
+}
+
+/// Wraps text at `width` columns.
+pub fn wrapped_at(text: &str, width: usize) -> Vec<String> {
+    let mut lines = vec![String::new()];
+    for word in text.split(' ') {
+        let last = lines.last_mut().expect("`lines` is never empty");
+        if last.len() + word.len() >= width {
+            lines.push(word.to_string());
+        } else {
+            last.push_str(if last.is_empty() { "" } else { " " });
+            last.push_str(word);
+        }
+    }
+    lines
+}
 
 /// Breaks the long examples of a command and its subcommands with backslashes. clap would wrap them like prose, and their first
 /// line would then run alone.

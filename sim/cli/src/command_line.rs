@@ -1,9 +1,25 @@
 //! The commands and their help text.
 //! Invalid arguments are usage errors: clap reports them and exits with code 2.
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, Parser, Subcommand};
 
 use crate::arguments::{Crashes, List, Run};
+
+/// The headings of `storm --help`.
+const GROUPS: [(&str, &[&str]); 7] = [
+    ("Replay a failure", &["run", "list", "explain", "shrink", "diff"]),
+    ("Run a campaign", &["fuzz", "determinism"]),
+    ("Get a report", &["report", "workload", "amplify", "calibrate"]),
+    ("Test your own system", &["dynamodb", "check", "generate", "syscalls"]),
+    ("Test the storage engine", &["crashes", "threads", "transactions"]),
+    ("Check the protocols", &["consensus", "replica-sets"]),
+    ("Measure the tests", &["knock-outs", "museum", "coverage"]),
+];
+
+/// The whole command line.
+pub(crate) fn declaration() -> clap::Command {
+    stormglass_help::with_groups(stormglass_help::with_pastable_examples(Arguments::command()), &GROUPS)
+}
 
 /// Deterministic simulation testing for Stormglass: runs the real database code with faults chosen by a seed.
 #[derive(Debug, Parser)]
@@ -13,6 +29,7 @@ use crate::arguments::{Crashes, List, Run};
     max_term_width = 100,
     after_help = "Exit codes: 0 all checks passed; 1 an expectation failed, or too little happened to prove anything; 2 invalid input \
     or usage; 3 environment failure; 4 undecided within the given bound.\n\n\
+    To run a production node, use `stormglass serve`.\n\n\
     Examples:\n  \
     storm list\n  \
     storm run standard --seed 42"
@@ -83,8 +100,6 @@ pub(crate) enum Command {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory as _;
-
     use super::*;
 
     fn assert_remarks_are_comments(command: &clap::Command) {
@@ -96,6 +111,17 @@ mod tests {
         for subcommand in command.get_subcommands() {
             assert_remarks_are_comments(subcommand);
         }
+    }
+
+    #[test]
+    fn every_command_is_in_exactly_one_group() {
+        let command = declaration();
+        let shown = command.get_subcommands().filter(|command| !command.is_hide_set());
+        let mut declared: Vec<&str> = shown.map(clap::Command::get_name).collect();
+        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.iter().copied()).collect();
+        declared.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, declared, "update GROUPS");
     }
 
     #[test]

@@ -47,7 +47,7 @@ mod workload;
 use std::path::Path;
 use std::process::ExitCode;
 
-use clap::{CommandFactory, FromArgMatches};
+use clap::FromArgMatches;
 use reports::facts::Verdict;
 pub use stormglass_runner::world::CountingAllocator;
 
@@ -57,7 +57,7 @@ const IS_LINUX: bool = cfg!(target_os = "linux");
 
 /// Runs the command given on the command line, and returns its exit code.
 pub fn main() -> ExitCode {
-    let matches = stormglass_help::with_pastable_examples(Arguments::command()).get_matches();
+    let matches = command_line::declaration().get_matches();
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let json = arguments.json;
     stormglass_sim_dynamodb::register();
