@@ -134,3 +134,13 @@ fn a_write_that_a_node_with_a_corrupt_disk_may_still_serve_is_in_doubt() {
     let facts = scenario(&format!("{lines}\n{EXPECT}")).run(1).facts;
     assert_eq!(row(&facts, "lost_writes").held, Held::Undecided);
 }
+
+#[test]
+fn wrong_clocks_excuse_only_cells_with_an_age_limit() {
+    let plan = scenario(
+        "generated: true\nclocks: [{ node: n1, skew: 200ms }]\nfaults: [{ at: 1s, for: 2s, isolate: { node: n1 } }]\n\
+         workload: { target: cells, duration: 4s, keys: { count: 4 }, consistency: { read: one, write: one } }\n\
+         expect: { stale_reads: 0 }",
+    );
+    assert_eq!(row(&plan.run(1).facts, "stale_reads").held, Held::No);
+}

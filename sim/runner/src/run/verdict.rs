@@ -84,7 +84,7 @@ pub(super) fn with_findings<T>(plan: &Scenario, observed: &Observed, then: impl 
     let last = final_values(observed);
     let history = linearizable::with_what_swaps_saw(&observed.history, &observed.swaps);
     // Keys that are sets have checks of their own.
-    let sets = workloads::of(plan).check_sets(&history, &observed.rewrites, &last, observed.settled_micros);
+    let sets = workloads::of(plan).check_sets(plan, &history, &observed.rewrites, &last, observed.settled_micros);
     let empty = History::default();
     let index = Index::of(if sets.is_some() { &empty } else { &history });
     then(&index, examine(plan, observed, (&history, &index), last, sets))

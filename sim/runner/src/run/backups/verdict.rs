@@ -76,7 +76,8 @@ pub(in crate::run) fn judge(plan: &Scenario, observed: &Observed) -> Option<Expe
     }
     let numbers = numbers.iter().map(|(node, number)| format!("{node}: {number}")).collect::<Vec<_>>().join(", ");
     let history = as_backed_up(&observed.history, made);
-    let (lost, phantom) = match workloads::of(plan).check_sets(&history, &observed.rewrites, values, *read_micros) {
+    let (lost, phantom) = match workloads::of(plan).check_sets(plan, &history, &observed.rewrites, values, *read_micros)
+    {
         Some(sets) => (sets.lost, sets.phantom),
         None => (lost_writes::check(&Index::of(&history), values, *read_micros), Default::default()),
     };

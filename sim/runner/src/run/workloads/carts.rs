@@ -44,6 +44,7 @@ impl Workload for Carts {
 
     fn check_sets(
         &self,
+        _: &Scenario,
         history: &History,
         rewrites: &Rewrites,
         last: &FinalValues,

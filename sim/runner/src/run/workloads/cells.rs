@@ -30,6 +30,7 @@ use crate::check::removals::Rewrites;
 use crate::history::{History, OperationKind, Outcome};
 use crate::run::arrivals::Order;
 use crate::run::nodes::HeldRow;
+use crate::scenario::Scenario;
 
 pub(in crate::run) const KEYSPACE: &str = "cells";
 
@@ -64,8 +65,22 @@ impl Workload for Cells {
         Some(AGE_MICROS)
     }
 
-    fn check_sets(&self, history: &History, _: &Rewrites, last: &FinalValues, micros: u64) -> Option<SetFindings> {
-        Some(crate::check::cells::check(history, last, micros))
+    fn check_sets(
+        &self,
+        plan: &Scenario,
+        history: &History,
+        _: &Rewrites,
+        last: &FinalValues,
+        micros: u64,
+    ) -> Option<SetFindings> {
+        let mut found = crate::check::cells::check(history, last, micros);
+        // Retention by age follows the clocks. The generator demands what holds under any clock fault, which is that of the other keys.
+        if plan.is_generated && !plan.keeps_true_time() {
+            for findings in [&mut found.lost, &mut found.stale, &mut found.back] {
+                findings.anomalies.retain(|anomaly| !is_aged(&anomaly.key));
+            }
+        }
+        Some(found)
     }
 }
 

@@ -179,7 +179,14 @@ pub trait Workload: Sync {
     }
 
     /// If its keys are sets, their checks, which replace those of registers. `last` was read at `micros`.
-    fn check_sets(&self, _: &History, _: &Rewrites, _last: &FinalValues, _micros: u64) -> Option<SetFindings> {
+    fn check_sets(
+        &self,
+        _: &Scenario,
+        _: &History,
+        _: &Rewrites,
+        _last: &FinalValues,
+        _micros: u64,
+    ) -> Option<SetFindings> {
         None
     }
 }
