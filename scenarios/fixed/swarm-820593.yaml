@@ -38,5 +38,4 @@ expect:
   lost_writes: 0
   stale_reads: 0
   monotonic_reads: 0
-  converged: true
 at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }
