@@ -1,8 +1,8 @@
 name: writes that wait for a stuck proposer fill the admission window
 about: >-
   Forwarded writes do not reach n2, which still answers probes. They move on to another proposer, but take seconds, so n1 shrinks
-  its window and refuses up to 9% of the requests as overloaded. About six seeds in ten fail.
-seed: 3
+  its window and refuses up to 9% of the requests as overloaded. Many seeds fail.
+seed: 4
 cluster: { nodes: 3, replication: 3, metadata: true, timeout: 5s }
 workload:
   target: registers
