@@ -13,8 +13,8 @@ workload:
   keys: { count: 100, distribution: uniform }
   mix: { read: 70, write: 30 }
 faults:
-  - { at: 2s, for: 4500ms, isolate: { node: n2 } }
-  - { at: 6400ms, for: 7s, partition: [[n1], [n2]] }
-  - { at: 6s, restore_backup: { node: n3, taken: 5700ms, down: 2s } }
-  - { at: 6450ms, crash: { node: n1, power: kept, down: 1s } }
+  - { at: 2s, for: 4900ms, isolate: { node: n2 } }
+  - { at: 6800ms, for: 6s, partition: [[n1], [n2]] }
+  - { at: 6400ms, restore_backup: { node: n3, taken: 6250ms, down: 2s } }
+  - { at: 6850ms, crash: { node: n1, power: kept, down: 1s } }
 expect: { lost_writes: 0, stale_reads: 0 }
