@@ -427,5 +427,5 @@
 "wal: recovery finds a corrupt segment": 84
 "wal: the last segment is replaced by its copy": 7141
 "wal: two reads of a segment differ": "A misdirected read must strike the recovery of a segment that also has a torn tail. A campaign of 10,000 seeds hits it up to five times, or not at all."
-"witness: an election waits for a member's marks": 100
+"witness: an election waits for a member's marks": 71
 "witness: peers vouch for a restarted disk": 4859
