@@ -3,7 +3,7 @@ about: >
   A cluster backup overlaps a move of partitions. All nodes must take their checkpoints in one placement epoch, or the restore
   would look for rows on the wrong nodes. The node that leads the restored cluster may be one that was draining.
 seed: 4
-cluster: { nodes: 5, replication: 1, partitions: 8, metadata: true }
+cluster: { nodes: 5, replication: 1, partitions: 8 }
 operator: { backups: true }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 5, duration: 10s, rate: 30/s, keys: { count: 64, distribution: uniform }, mix: { read: 10, write: 90 } }

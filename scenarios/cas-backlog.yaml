@@ -3,7 +3,7 @@ about: >-
   Many clients write one linearizable key, and a request has time for only two ballots. If the oldest request always
   ran the ballot, or a coordinator competed with the proposer after each timeout, almost no ballot would finish.
 seed: 1
-cluster: { nodes: 3, replication: 2, metadata: true, timeout: 200ms }
+cluster: { nodes: 3, replication: 2, timeout: 200ms }
 network: { latency: 20ms }
 workload:
   target: registers

@@ -5,7 +5,7 @@ about: >-
   slow. Each key must still behave as a compare-and-set register (CASPaxos): of two updates of the same value, one
   succeeds and the other sees the new value.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, partitions: 32, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1%, duplicate: 1% }
 clocks: [{ node: n1, skew: 300ms }, { node: n2, skew: -2s }]
 workload:

@@ -3,7 +3,7 @@ about: >-
   Clients compare-and-set one key through all nodes while one of three nodes is down. A preempted proposer can succeed
   only if both live replicas agree, so it must retry without waiting for the node that is down.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload:
   target: registers

@@ -3,7 +3,7 @@ about: >-
   Three nodes, a round trip of 160 ms apart, write one linearizable key a few times a second. Forwarding to one proposer must outlast the
   gaps between its replies. Otherwise the nodes keep preempting each other, and light load fails more often than heavy load.
 seed: 1
-cluster: { nodes: 3, replication: 3, metadata: true, timeout: 1s }
+cluster: { nodes: 3, replication: 3, timeout: 1s }
 network: { latency: 80ms }
 workload:
   target: registers

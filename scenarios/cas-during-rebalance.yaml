@@ -4,7 +4,7 @@ about: >-
   ballot is valid in one epoch only, and needs majorities of both the current and the pending replicas. A
   compare-and-set must see the latest write, and only one of two concurrent ones may succeed.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

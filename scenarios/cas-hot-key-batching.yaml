@@ -3,7 +3,7 @@ about: >-
   Twenty clients send 600 requests a second for one linearizable key through five nodes. The nodes forward them to one replica, which
   decides many in each ballot. About half of the writes are conditional, and fail their condition.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 20, duration: 2s, rate: 600/s, target: registers, keys: { count: 1, distribution: uniform }, mix: { read: 50, write: 50 } }
 expect:

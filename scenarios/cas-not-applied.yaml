@@ -4,7 +4,7 @@ about: >-
   others reject it, and the next proposer then completes it, so it must not be reported as not applied. Requests are
   also duplicated and delayed until other clients have changed the value that their condition tests.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 4 }
 network: { latency: { median: 1ms, p99: 20ms }, duplicate: 5% }
 workload:
   clients: 12

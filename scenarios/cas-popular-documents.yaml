@@ -3,7 +3,7 @@ about: >-
   Nothing fails, but links take 20 ms and one disk is slow. Nodes that hold no replica coordinate a skewed load. If each
   proposed for itself, they would keep preempting each other. One proposer for each partition batches the requests.
 seed: 1
-cluster: { nodes: 7, replication: 3, partitions: 128, timeout: 1s, metadata: true, gc_grace: 4s }
+cluster: { nodes: 7, replication: 3, partitions: 128, timeout: 1s, gc_grace: 4s }
 network: { latency: { median: 20ms, p99: 100ms } }
 disk: { latency: 80us, nodes: [{ node: n5, latency: { median: 20ms, p99: 100ms } }] }
 workload:

@@ -1,10 +1,10 @@
 name: a promise for the next proposal ends with its epoch
 about: >-
-  Below cluster version 4, any node proposes for a key, and keeps its last row with a promise for the next ballot. Every
+  A node that proposes for a key keeps its last row with a promise for the next ballot. Every
   ballot of a new epoch exceeds all of the old one. A node that used its promise after an epoch change would therefore
   overwrite a value that another node has had chosen since.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, version: 2 }
+cluster: { nodes: 3, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload:
   clients: 6

@@ -4,7 +4,7 @@ about: >-
   They probe it, give it up after a few hundred milliseconds and send the same writes to the next replica, which claims
   the partition. No request through them fails, and receipts keep every increment from applying twice.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true, timeout: 1s }
+cluster: { nodes: 3, replication: 3, partitions: 16, timeout: 1s }
 network: { latency: { median: 1ms, p99: 5ms } }
 models: [counters]
 workload:

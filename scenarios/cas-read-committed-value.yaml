@@ -4,7 +4,7 @@ about: >-
   majority accepted it under one ballot of the current epoch, or after getting it accepted. No later read may miss a
   value that a client has seen, even while epochs change and leaders crash.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 4 }
 network: { latency: { median: 1ms, p99: 20ms }, loss: 2% }
 disk: { nodes: [{ node: n3, latency: { median: 20ms, p99: 40ms } }] }
 workload:

@@ -3,7 +3,7 @@ about: >-
   A round trip between replicas takes more than half of the timeout. The coordinator asks again in case a message was lost, but only the
   replies to its first request can arrive in time, so they must still count.
 seed: 1
-cluster: { nodes: 3, replication: 3, metadata: true, timeout: 250ms }
+cluster: { nodes: 3, replication: 3, timeout: 250ms }
 network: { latency: 80ms }
 workload:
   target: registers

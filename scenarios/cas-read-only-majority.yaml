@@ -4,7 +4,7 @@ about: >-
   rejected with both replicas' errors and is definitely not applied. An engine that failed a write accepts writes again
   only after it is reopened, so each node is restarted when its disk recovers.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16 }
 workload:
   clients: 8
   duration: 15s

@@ -3,7 +3,7 @@ about: >-
   Forwarded writes and their replies are lost, or delayed beyond the coordinator's patience, so most writes have several
   attempts, on several proposers. Reads find each acknowledged increment once, and no patch that was declined.
 seed: 1
-cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true, buggify: true }
+cluster: { nodes: 4, replication: 3, partitions: 8, buggify: true }
 network: { latency: { median: 1ms, p99: 5ms } }
 models: [counters]
 workload:

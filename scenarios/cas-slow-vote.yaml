@@ -3,7 +3,7 @@ about: >-
   The replicas of linearizable keys are a round trip of 160 ms apart. A read should take one round trip. A coordinator that retransmits
   sooner discards the votes in flight, and turns every read into a ballot that all replicas must sync.
 seed: 1
-cluster: { nodes: 3, replication: 3, metadata: true, timeout: 2s }
+cluster: { nodes: 3, replication: 3, timeout: 2s }
 network: { latency: 80ms }
 workload:
   target: registers

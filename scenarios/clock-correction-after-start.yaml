@@ -3,7 +3,7 @@ about: >-
   All nodes start five minutes ahead, so their rows have timestamps from the future. Then the clocks are corrected, and later all nodes
   lose power. Their time must not step back, not even across the restart, or those keys could not be written for five minutes.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 4 }
 clocks: [{ node: n1, skew: 300s }, { node: n2, skew: 300s }, { node: n3, skew: 300s }]
 workload: { clients: 6, duration: 22s, rate: 50/s, keys: { count: 20, distribution: uniform }, mix: { read: 30, write: 70 } }
 faults:

@@ -6,7 +6,7 @@ about: >-
   clock offset is rejected as not applied: those few keys wait, and all other writes continue. Nothing more is
   guaranteed: a write that has not seen such a row is acknowledged and loses to it.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, max_clock_offset: 500ms, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 5ms } }
 clocks:
   - { node: n1, skew: 10s }

@@ -5,7 +5,7 @@ about: >-
   differs from most others by more than half the maximum clock offset immediately rejects writes as not applied, and
   keeps serving reads. Only writes made before it has sampled most other clocks get through.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, max_clock_offset: 500ms, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 5ms } }
 clocks:
   - { node: n1, skew: 400ms }

@@ -5,7 +5,7 @@ about: >-
   maximum clock offset, and a rejection does not count towards the quorum. The node cannot write but still reads, and
   the others are unaffected. Clients use coordinators that do not hold the key, because a node trusts its own clock.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 10ms } }
 clocks:
   - { node: n5, skew: 3s }

@@ -5,7 +5,7 @@ about: >-
   writes would shadow new ones until the clock caught up. A hybrid logical clock prevents this by always exceeding the
   last timestamp it issued (Kulkarni et al., 2014).
 seed: 7
-cluster: { nodes: 2, replication: 1, partitions: 64, max_clock_offset: 500ms, metadata: true }
+cluster: { nodes: 2, replication: 1, partitions: 64, max_clock_offset: 500ms }
 network: { latency: { median: 500us, p99: 4ms } }
 workload:
   clients: 8

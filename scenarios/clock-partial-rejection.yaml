@@ -6,7 +6,7 @@ about: >-
   future version shadows correctly timestamped writes until clocks catch up. One write in hundreds is even acknowledged,
   because read repair reached a second replica first.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 10ms } }
 clocks:
   - { node: n5, skew: 1s }

@@ -3,7 +3,7 @@ about: >-
   A replica whose clock is ten seconds ahead stores its first write at `one`, and a read spreads that row. Another node must then refuse
   to overwrite the key, and must still accept writes to other keys. The replica restarts in isolation, so that it has no clock samples.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, max_clock_offset: 500ms, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 8, max_clock_offset: 500ms }
 clocks: [{ node: n1, skew: 10s }]
 workload:
   clients: 2

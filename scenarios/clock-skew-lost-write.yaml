@@ -5,7 +5,7 @@ about: >-
   coordinators that do not hold the key, because a replica would timestamp above the newest version that it has seen. With the
   default, `order: quorum`, the same run is linearizable.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms, metadata: true, order: clock }
+cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms, order: clock }
 network: { latency: { median: 1ms, p99: 5ms } }
 clocks:
   - { node: n1, skew: -200ms }

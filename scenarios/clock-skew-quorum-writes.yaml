@@ -3,7 +3,7 @@ about: >-
   The clocks are 400 ms apart, and clients use coordinators that do not hold the key. Each write first asks a majority for its
   highest timestamp, so it supersedes every earlier one. A restart loses what a node knew in memory, and a clock steps back.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 5ms } }
 clocks:
   - { node: n1, skew: -200ms }

@@ -6,7 +6,7 @@ about: >-
   would accept writes. CockroachDB nodes have stopped after counting only some of their peers. Writes made before the
   two nodes detect their skew shadow newer ones for a while, so ordering is not checked.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 64, max_clock_offset: 500ms, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 64, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 5ms } }
 clocks:
   - { node: n1, skew: 400ms }

@@ -5,7 +5,7 @@ about: >-
   from the response: the winning timestamp is ahead of its own clock. Its first write, and the first after ten idle
   seconds, are timestamped before it has a sample of any other clock.
 seed: 1
-cluster: { nodes: 4, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 4, replication: 3, partitions: 64 }
 clocks: [{ node: n4, skew: -10s }]
 workload:
   clients: 4

@@ -4,7 +4,7 @@ about: >-
   version is within the maximum clock offset of the node's clock, so the version alone does not reveal the skew. The
   replica's clock reading, sent in the same response, does.
 seed: 1
-cluster: { nodes: 4, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 4, replication: 3, partitions: 64 }
 clocks: [{ node: n4, skew: -2s }]
 workload:
   clients: 4

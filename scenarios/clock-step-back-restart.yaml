@@ -5,7 +5,7 @@ about: >-
   of the row and assigns a higher timestamp. Each key has one replica, which coordinates its own writes, so nothing else
   can stop an older write with a higher timestamp from shadowing a new one.
 seed: 7
-cluster: { nodes: 3, replication: 1, partitions: 64, durability: always, metadata: true }
+cluster: { nodes: 3, replication: 1, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 clocks:
   - { node: n1, skew: 400ms }

@@ -4,7 +4,7 @@ about: >-
   writes would always win and the slow node's always lose. Both detect their skew from most other nodes, even after idle
   periods, and refuse to timestamp quorum writes. Clients of the other three nodes are unaffected.
 seed: 4
-cluster: { nodes: 5, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 clocks:
   - { node: n1, skew: 30s }

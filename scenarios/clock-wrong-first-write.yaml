@@ -4,7 +4,7 @@ about: >-
   replicas reject the former. They report the latter as superseded, which the coordinator must not count as stored. Both nodes
   restart in isolation, so that they have no samples of the other clocks.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 64, max_clock_offset: 500ms, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 64, max_clock_offset: 500ms }
 clocks: [{ node: n3, skew: 3s }, { node: n5, skew: -10s }]
 workload:
   clients: 3

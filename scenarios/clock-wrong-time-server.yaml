@@ -3,7 +3,7 @@ about: >-
   All clocks jump an hour ahead for six seconds, and one node restarts meanwhile. The running nodes ignore the jump, and the restarted
   one takes their time. No timestamp lies in the future, so every key can be written during the jump and after it.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 4, gc_grace: 4s }
 workload: { clients: 6, duration: 14s, rate: 60/s, keys: { count: 20, distribution: uniform }, mix: { read: 30, write: 60, delete: 10 } }
 faults:
   - { at: 2s, for: 6s, clock_skew: { node: n1, by: 3600s } }

@@ -3,7 +3,7 @@ about: >-
   The only node's clock is an hour ahead while retention makes its first pass, so every cell with an age limit looks expired. Cells leave
   the disk by a clock that follows a jump only after it has lasted, and the ledger finds them all.
 seed: 1
-cluster: { nodes: 1, replication: 1, partitions: 1, metadata: true }
+cluster: { nodes: 1, replication: 1, partitions: 1 }
 operator: { backups: false }
 workload:
   clients: 1

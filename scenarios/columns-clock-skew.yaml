@@ -4,7 +4,7 @@ about: >-
   after its column was deleted must be visible, even if its coordinator's clock is behind the delete. Cells must also
   expire at the same time for readers on every node.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 3ms } }
 clocks: [{ node: n1, skew: -200ms }]
 workload:

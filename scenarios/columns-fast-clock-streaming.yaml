@@ -3,7 +3,7 @@ about: >
   A node whose clock is far ahead considers live cells expired. It must stream them all the same, because transfers ignore the
   wall clock, and reads apply retention by the time of most nodes.
 seed: 1
-cluster: { nodes: 5, replication: 1, partitions: 8, metadata: true }
+cluster: { nodes: 5, replication: 1, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 10, duration: 20s, rate: 100/s, target: cells, keys: { count: 32, distribution: uniform }, mix: { read: 60, write: 40 } }
 faults:

@@ -5,7 +5,7 @@ about: >-
   as deleted must never return, even if the delete was not acknowledged. Anti-entropy repairs the rows that are not
   read, including their tombstones.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 16

@@ -6,7 +6,7 @@ about: >-
   answer, a read must return every acknowledged, retained cell, and none that was deleted, evicted or expired (Bigtable,
   OSDI 2006, 2).
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, partitions: 32, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1%, duplicate: 1% }
 workload:
   clients: 12

@@ -6,7 +6,7 @@ about: >-
   It also suggests remedies, which two other scenarios test: tiered compaction reduces the stalls, and a disk with twice
   the required bandwidth removes them.
 seed: 7
-cluster: { nodes: 1, memtable_bytes: 65536, memory_bytes: 16777216, compaction: leveled, durability: none, metadata: true }
+cluster: { nodes: 1, memtable_bytes: 65536, memory_bytes: 16777216, compaction: leveled, durability: none }
 workload:
   clients: 8
   duration: 45s

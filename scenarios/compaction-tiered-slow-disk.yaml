@@ -5,7 +5,7 @@ about: >-
   sim/amplify/tiered-on-a-slow-disk.yaml` predicts that two thirds of the disk's bandwidth suffice. Most writes now
   proceed at once, and the rest stall briefly while a large compaction saturates the disk.
 seed: 7
-cluster: { nodes: 1, memtable_bytes: 65536, memory_bytes: 16777216, compaction: tiered, durability: none, metadata: true }
+cluster: { nodes: 1, memtable_bytes: 65536, memory_bytes: 16777216, compaction: tiered, durability: none }
 workload:
   clients: 8
   duration: 45s

@@ -4,7 +4,7 @@ about: >-
   --seeds 10` recommends, with twice the 6.5 MB/s that compaction needs. The headroom is necessary: compactions come in
   bursts, and memtable flushes share the disk queue with them.
 seed: 7
-cluster: { nodes: 1, memtable_bytes: 65536, memory_bytes: 16777216, compaction: leveled, durability: none, metadata: true }
+cluster: { nodes: 1, memtable_bytes: 65536, memory_bytes: 16777216, compaction: leveled, durability: none }
 workload:
   clients: 8
   duration: 45s

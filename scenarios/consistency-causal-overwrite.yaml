@@ -4,7 +4,7 @@ about: >-
   that reads a value and overwrites it through another node must not lose to that value. Its request carries the version
   that it has seen, and the new version exceeds it.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, partitions: 16, buggify: true }
 clocks: [{ node: n1, skew: 200ms }, { node: n2, skew: -200ms }, { node: n4, skew: -150ms }]
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1% }
 workload:

@@ -5,7 +5,7 @@ about: >-
   must not assign a timestamp below one that it has just read. Most anomalies in real systems were found on one hot key;
   many keys hide them.
 seed: 7
-cluster: { nodes: 5, replication: 5, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 5, partitions: 32 }
 network: { latency: { median: 2ms, p99: 20ms }, duplicate: 1% }
 workload:
   clients: 20

@@ -5,7 +5,7 @@ about: >-
   ago. In exchange, both sides stay available. See consistency-quorum-fresh-reads for the same
   partition at quorum.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 80us, p99: 2ms } }
 workload:

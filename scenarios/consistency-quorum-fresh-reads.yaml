@@ -5,7 +5,7 @@ about: >-
   consistency-one-stale-reads the same partition causes stale reads; here it costs availability instead, and
   only for clients on a key's minority side.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0.1%, duplicate: 0.1% }
 disk: { latency: { median: 80us, p99: 2ms } }
 workload:

@@ -5,7 +5,7 @@ about: >-
   have compared against the same old row. The store must be conditional on the row being unchanged. Otherwise the older
   write may land last, and an acknowledged write is lost.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 2ms, p99: 40ms } }
 disk: { latency: { median: 10ms, p99: 50ms } }
 workload:

@@ -4,7 +4,7 @@ about: >-
   Each client sends the latest version of the key that it has seen and never gets an older one, which gives
   read-your-writes and monotonic reads (Terry et al., PDIS 1994). It may still miss other clients' writes.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 10

@@ -4,7 +4,7 @@ about: >-
   bear the cost: while one replica of a key is down, writes to that key fail, and reads continue. See
   consistency-write-one-read-all for the other extreme. Cassandra calls these levels ALL and ONE.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 30

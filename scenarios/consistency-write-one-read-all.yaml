@@ -4,7 +4,7 @@ about: >-
   cannot miss it. Readers bear the cost: while one replica of a key is down, reads of that key fail, because that
   replica may hold the only copy. Answering from the remaining two could return stale values, and must not happen.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 30

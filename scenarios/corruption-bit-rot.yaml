@@ -6,7 +6,7 @@ about: >-
   detect this, the node must return an error and never wrong bytes, and the two intact replicas must keep serving as a
   quorum. Restarting the node repairs nothing and must make nothing worse.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 8192, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 8192 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload:
   clients: 6

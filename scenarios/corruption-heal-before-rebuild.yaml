@@ -3,7 +3,7 @@ about: >-
   Table blocks are corrupted on one node and later on a second, and then the third loses its disk. Its rebuild needs
   every row of both other replicas, so it finishes only if they have detected and repaired their corrupt blocks by then.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 4 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload:
   clients: 6

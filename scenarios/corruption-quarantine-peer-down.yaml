@@ -3,7 +3,7 @@ about: >-
   While n1 is down, n3 misreads its tables for a while and quarantines intact blocks. Rebuilding them needs n1. n3 must keep rechecking
   the blocks while it waits, because no quorum can read their keys until it releases them.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, memtable_bytes: 16384, memory_bytes: 262144 }
+cluster: { nodes: 3, replication: 3, partitions: 8, memtable_bytes: 16384, memory_bytes: 262144 }
 workload: { clients: 6, duration: 16s, rate: 100/s, keys: { count: 128 }, value_bytes: 16..4000 }
 faults:
   - { at: 3s, crash: { node: n1, down: 12500ms } }

@@ -6,7 +6,7 @@ about: >-
   therefore stores the WAL's synced offset, so a later record proves that the hole is corruption. The node refuses to
   start, and the other two continue without it.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 1048576, memory_bytes: 8388608, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 1048576, memory_bytes: 8388608 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 30

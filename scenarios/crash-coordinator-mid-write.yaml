@@ -4,7 +4,7 @@ about: >-
   write stays incomplete until the key is read. Either reads never see the value, or one sees it and all later reads do
   too. Writing back before responding prevents the value from appearing and then disappearing.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 4ms, p99: 40ms } }
 workload:
   clients: 20

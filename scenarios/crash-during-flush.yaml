@@ -5,7 +5,7 @@ about: >-
   segment. Either the WAL still has the writes, or the manifest has the table. LevelDB and its descendants have lost
   data at both points (Zheng et al., OSDI 2014; Alagappan et al., OSDI 2016).
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 8192, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 8192 }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 500us, p99: 5ms }, survival: random }
 workload:

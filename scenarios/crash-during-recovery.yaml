@@ -4,8 +4,7 @@ about: >-
   Here power fails again soon after the restart, three times in a row, on disks slow enough that these steps are
   interrupted. Recovery must be idempotent: each step is either repeatable or durable before the next one depends on it.
 seed: 7
-# A fixed ring: these crashes follow each other faster than a metadata group elects a leader.
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, metadata: false }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 8ms, p99: 30ms }, survival: random }
 workload:

@@ -5,8 +5,7 @@ about: >-
   before any write in it is acknowledged. Power losses interrupt each of these steps. Omitting a file or directory sync
   loses a segment, or leaves one shorter than its successor records.
 seed: 7
-# A fixed ring: these crashes follow each other faster than a metadata group elects a leader.
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, wal_segment_bytes: 8192, metadata: false }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, wal_segment_bytes: 8192 }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 5ms, p99: 20ms }, survival: random }
 workload:

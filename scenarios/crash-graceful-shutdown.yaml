@@ -4,7 +4,7 @@ about: >-
   Every node is restarted in turn, most with a graceful shutdown: the node rejects new requests, finishes those in
   flight and closes its engine. After that, powering off the machine must lose nothing.
 seed: 1
-cluster: { nodes: 3, replication: 1, durability: none, buggify: true, metadata: true }
+cluster: { nodes: 3, replication: 1, durability: none, buggify: true }
 disk: { survival: nothing }
 workload:
   clients: 12

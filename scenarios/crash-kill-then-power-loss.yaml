@@ -5,8 +5,7 @@ about: >-
   loses data that readers have seen and leaves an inconsistent WAL. Here kills and power losses alternate in quick
   succession, on disks with slow syncs.
 seed: 7
-# A fixed ring: these crashes follow each other faster than a metadata group elects a leader.
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, metadata: false }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 8ms, p99: 50ms }, survival: random }
 workload:

@@ -4,7 +4,7 @@ about: >-
   every table holds entries larger than its blocks. A recovered value must match the written one byte for byte; sled
   once recovered half of a batch.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 16, durability: always, memtable_bytes: 262144, wal_segment_bytes: 1048576, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16, durability: always, memtable_bytes: 262144, wal_segment_bytes: 1048576 }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 1ms, p99: 10ms }, survival: random }
 workload:

@@ -4,7 +4,7 @@ about: >-
   acknowledged write must be recovered in order after each power loss, whatever was torn. A database that passes its
   replicated tests but fails here has been masking lost writes with replication.
 seed: 7
-cluster: { nodes: 1, replication: 1, partitions: 8, durability: always, memtable_bytes: 16384, wal_segment_bytes: 65536, metadata: true }
+cluster: { nodes: 1, replication: 1, partitions: 8, durability: always, memtable_bytes: 16384, wal_segment_bytes: 65536 }
 network: { latency: { median: 1ms, p99: 5ms } }
 disk: { latency: { median: 6ms, p99: 30ms }, survival: random }
 workload:

@@ -5,7 +5,7 @@ about: >-
   and clients that waited for it get `unknown`. Jepsen pauses processes for this reason, and has broken leases and
   caches that trusted a clock.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 9

@@ -4,7 +4,7 @@ about: >-
   time, so a quorum is always available, and clients notice only the loss of their own coordinator. A node gets the
   writes that it missed from read repair and the final repair.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, durability: always, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 2ms, p99: 10ms }, survival: random }
 workload:

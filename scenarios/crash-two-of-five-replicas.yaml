@@ -4,7 +4,7 @@ about: >-
   repeatedly down at once, and every key still has three of its five replicas. The cost is latency: a quorum waits for
   the third fastest of five.
 seed: 7
-cluster: { nodes: 7, replication: 5, partitions: 128, durability: always, metadata: true }
+cluster: { nodes: 7, replication: 5, partitions: 128, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 1ms, p99: 5ms }, survival: random }
 workload:

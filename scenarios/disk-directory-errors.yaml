@@ -4,7 +4,7 @@ about: >-
   creations, renames, removals and directory syncs of the only replica fail, and it then loses power. No acknowledged
   write may be lost, and the node must serve again.
 seed: 1
-cluster: { nodes: 1, replication: 1, partitions: 4, memtable_bytes: 4096, wal_segment_bytes: 4096, metadata: true }
+cluster: { nodes: 1, replication: 1, partitions: 4, memtable_bytes: 4096, wal_segment_bytes: 4096 }
 operator: { reopens: true }
 workload:
   clients: 4

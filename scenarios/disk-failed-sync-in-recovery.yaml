@@ -3,7 +3,7 @@ about: >-
   Half of all WAL syncs fail, and the nodes keep reopening their data. After a failed sync, the page cache shows bytes that the disk
   lacks, so recovery rewrites the segment. If that recovery fails in turn, the next one must still know that the rewrite is due.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, memtable_bytes: 1048576 }
+cluster: { nodes: 3, replication: 3, partitions: 4, memtable_bytes: 1048576 }
 operator: { reopens: true, backups: false }
 workload: { clients: 3, duration: 15s, rate: 30/s, keys: { count: 100, distribution: uniform }, mix: { read: 30, write: 70 } }
 faults:

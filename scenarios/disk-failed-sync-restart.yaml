@@ -5,7 +5,7 @@ about: >-
   sync will write them (Rebello et al., Can Applications Recover from fsync Failures?, 2020). A recovery that only
   synced the file would leave a hole, exposed by the next power loss. Recovery therefore rewrites the WAL tail.
 seed: 1
-cluster: { nodes: 3, replication: 3, memtable_bytes: 1048576, metadata: true }
+cluster: { nodes: 3, replication: 3, memtable_bytes: 1048576 }
 workload:
   clients: 6
   duration: 12s

@@ -6,7 +6,7 @@ about: >-
   writing at the first failure, fail all waiting writers, and accept writes only after it is reopened. Every
   acknowledged write is then on two other disks, or was synced earlier.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 6

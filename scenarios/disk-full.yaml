@@ -6,7 +6,7 @@ about: >-
   the quorum meanwhile. Jepsen saw etcd and Elasticsearch corrupt themselves here; RocksDB has a dedicated error handler
   for it.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 8192, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 8192 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload:
   clients: 6

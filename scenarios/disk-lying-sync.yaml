@@ -6,7 +6,7 @@ about: >-
   quorum read may miss it until then. Kyle Kingsbury showed such losses with lazyfs in etcd and Redis-Raft setups
   (Jepsen, 2022).
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 1048576, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 1048576 }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { survival: nothing }
 workload:

@@ -5,7 +5,7 @@ about: >-
   until too few replicas remain to satisfy it. For a majority of an odd number of replicas the success and failure
   thresholds are equal, so only reads at `one` expose code that confuses them.
 seed: 5
-cluster: { nodes: 3, replication: 3, memtable_bytes: 8192, memory_bytes: 65536, metadata: true }
+cluster: { nodes: 3, replication: 3, memtable_bytes: 8192, memory_bytes: 65536 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload:
   clients: 6

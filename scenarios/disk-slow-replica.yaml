@@ -4,7 +4,7 @@ about: >-
   slower should therefore affect neither median nor p99 latency through the other nodes. A coordinator fails this test
   if it waits for all replicas, or queues fast replicas behind the slow one. Timeouts do not detect this gray failure.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 4ms } }
 disk: { latency: { median: 80us, p99: 2ms } }
 workload:

@@ -5,7 +5,7 @@ about: >-
   coordinators never read before writing, and so depend on unchecked clocks. A coordinator that waited for its own disk
   would be unavailable needlessly. Reads through it must also continue.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 16384, memory_bytes: 65536, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 16384, memory_bytes: 65536 }
 workload:
   clients: 60
   duration: 20s

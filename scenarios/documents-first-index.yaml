@@ -4,7 +4,7 @@ about: >-
   that started before any index existed may be stored after the build has finished. It must detect this and add its
   index entries.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

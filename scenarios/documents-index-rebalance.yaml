@@ -4,7 +4,7 @@ about: >-
   index every row that it received, whether its index was built before, during or after the rebuild. A paginated query
   must return each document at the position of its newest version, even if a replica missed the update.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, partitions: 16, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1% }
 workload:
   clients: 12

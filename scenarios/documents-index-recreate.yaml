@@ -5,7 +5,7 @@ about: >-
   an older index of the same name must not be mistaken for the new one's. A migration moves values within the documents
   at the same time, and some clients compare against what they read at the old path.
 seed: 2
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, buggify: true }
+cluster: { nodes: 3, replication: 3, partitions: 8, buggify: true }
 network: { latency: { median: 1ms, p99: 20ms } }
 workload:
   clients: 16

@@ -5,7 +5,7 @@ about: >-
   may therefore meet divergent replicas, stale index entries and indexes that are still being built. Its results must
   match point reads, and must omit no document.
 seed: 21
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0.1%, duplicate: 0.1% }
 workload:
   clients: 12

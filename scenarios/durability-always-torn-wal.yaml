@@ -6,7 +6,7 @@ about: >-
   replica, so replication cannot mask a loss. Every acknowledged write must be readable from the node that acknowledged
   it.
 seed: 7
-cluster: { nodes: 3, replication: 1, partitions: 64, durability: always, metadata: true }
+cluster: { nodes: 3, replication: 1, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 20ms, p99: 60ms }, survival: random }
 workload:

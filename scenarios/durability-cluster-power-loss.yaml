@@ -4,7 +4,7 @@ about: >-
   synced data survives. At durability `always` a quorum has synced every acknowledged write, so WAL recovery restores
   it. The cluster is unavailable during the outage, and recovers soon after power returns.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, durability: always, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 10ms, p99: 40ms }, survival: random }
 workload:

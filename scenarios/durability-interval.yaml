@@ -5,7 +5,7 @@ about: >-
   not. Several well-known databases default to this; NATS 2.12 lost 131,418 of 930,005 acknowledged messages in this
   way. See durability-cluster-power-loss for the same failure at `always`.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: interval 500ms, memtable_bytes: 1048576, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: interval 500ms, memtable_bytes: 1048576 }
 # A backup just before the power loss would flush every write.
 operator: { backups: false }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -4,7 +4,7 @@ about: >-
   reach the disk later. Even without syncs, killing every process at once therefore loses no acknowledged write,
   provided that each was appended to the WAL first. A database with a user-space write buffer fails this test.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: none, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: none }
 network: { latency: { median: 1ms, p99: 5ms } }
 disk: { survival: nothing }
 workload:

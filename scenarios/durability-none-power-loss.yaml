@@ -5,7 +5,7 @@ about: >-
   of `none`. See durability-cluster-power-loss for the same power loss at `always`, and durability-none-kill
   for a process kill at `none`.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: none, memtable_bytes: 1048576, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: none, memtable_bytes: 1048576 }
 # A backup just before the power loss would flush every write.
 operator: { backups: false }
 network: { latency: { median: 1ms, p99: 5ms } }

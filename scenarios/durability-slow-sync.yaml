@@ -5,8 +5,7 @@ about: >-
   it to readers, before it is synced. They also expose a recovery that accepts a torn record, because values span
   several sectors and unsynced tails are long.
 seed: 7
-# A fixed ring: these crashes follow each other faster than a metadata group elects a leader.
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, metadata: false }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 20ms, p99: 100ms }, survival: random }
 workload:

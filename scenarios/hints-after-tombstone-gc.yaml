@@ -4,7 +4,7 @@ about: >-
   been deleted and the tombstones purged everywhere. No newer version shadows the old value, but it must still be
   rejected (ScyllaDB replayed hints after their tombstones had been purged, issue 23712).
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true, gc_grace: 4s }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 8

@@ -4,7 +4,7 @@ about: >-
   again. Background repair races with the replay and may send a page or two of about 40 rows; without the hints it
   sends over 300.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

@@ -5,7 +5,7 @@ about: >-
   missing rows (hinted handoff: Dynamo, SOSP 2007, 4.6). Hints never count towards a consistency level: only replicas
   that store the row do.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

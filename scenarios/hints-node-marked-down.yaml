@@ -4,7 +4,7 @@ about: >-
   stop waiting for it. Hints must still be stored for it and replayed when it returns, so the later repair finds no
   missing rows.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

@@ -3,7 +3,7 @@ about: >-
   The disk of n3 stalls for three seconds, so its replica sheds writes, also those that n3 coordinates. The others store
   them. n3 must keep hints for itself as the others do for it, or those rows are left to repair.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 200

@@ -3,7 +3,7 @@ about: >-
   Clients specify no consistency level. Their keyspace defaults to reads at one and writes at all, so any replica has
   the latest write, and it is altered repeatedly but never to weaker levels. Such reads would miss writes made at any
   level other than the keyspace's. After the run, every node must apply the latest settings.
-cluster: { nodes: 5, replication: 3, metadata: true }
+cluster: { nodes: 5, replication: 3 }
 workload:
   clients: 6
   duration: 12s

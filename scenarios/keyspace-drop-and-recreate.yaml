@@ -3,7 +3,7 @@ about: >-
   Keyspaces are created, written, dropped during writes and recreated, while data is rebalanced, metadata leaders lose
   power, links fail and a disk is lost. Some nodes learn of a drop late and accept writes until then. The recreated
   keyspace must start empty on every node, and clients of another keyspace must be unaffected.
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 workload:
   clients: 8
   duration: 20s

@@ -4,7 +4,7 @@ about: >-
   lose power and epochs change. A node looks up an unknown name in the metadata group instead of rejecting it, and a
   name resolves to the same keys everywhere, so no write is lost and no read is stale. Cassandra let two nodes create
   one table with two ids, and rows went to the losing one (CASSANDRA-9424, -10699).
-cluster: { nodes: 5, replication: 3, metadata: true }
+cluster: { nodes: 5, replication: 3 }
 workload:
   clients: 6
   duration: 12s

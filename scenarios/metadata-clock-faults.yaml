@@ -4,7 +4,7 @@ about: >-
   schedules retries. A leader with a clock-based lease would serve stale reads here, as TiDB and YugabyteDB did in
   Jepsen's clock skew tests.
 seed: 19
-cluster: { nodes: 3, metadata: true }
+cluster: { nodes: 3 }
 clocks: [{ node: n1, skew: 3s, drift: 300ppm }, { node: n2, skew: -3s }]
 workload:
   target: settings

@@ -6,7 +6,7 @@ about: >-
   be deduplicated (Ongaro's thesis, section 6.3). jetcd 0.8.2 retried such requests, and Jepsen saw old values reappear
   in etcd.
 seed: 1
-cluster: { nodes: 5, replication: 3, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, buggify: true }
 network: { latency: { median: 3ms, p99: 700ms }, loss: 2%, duplicate: 30% }
 workload:
   target: settings

@@ -5,7 +5,7 @@ about: >-
   pre-vote, and a leader steps down if no majority responds. In 2020 a partly failed switch stopped etcd at Cloudflare
   for six hours in this way.
 seed: 20
-cluster: { nodes: 5, replication: 3, metadata: true }
+cluster: { nodes: 5, replication: 3 }
 network: { latency: { median: 2ms, p99: 30ms }, loss: 5%, duplicate: 5% }
 workload:
   target: settings

@@ -4,7 +4,7 @@ about: >-
   others have elected a new leader and continue to write. It must not serve reads from local state until a majority
   confirms its leadership (Ongaro, section 6.4). Jepsen found such stale reads in Consul, etcd 0.4 and MongoDB.
 seed: 12
-cluster: { nodes: 3, metadata: true }
+cluster: { nodes: 3 }
 workload:
   target: settings
   clients: 6

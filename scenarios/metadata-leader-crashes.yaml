@@ -5,7 +5,7 @@ about: >-
   voters has every committed entry (Ongaro, section 3.6). Writes in flight during a crash end as unknown or are applied
   once by the next leader. Jepsen saw etcd's lock, among others, fail during such failovers.
 seed: 11
-cluster: { nodes: 5, replication: 3, metadata: true }
+cluster: { nodes: 5, replication: 3 }
 disk: { latency: { median: 500us, p99: 5ms }, survival: random }
 workload:
   target: settings

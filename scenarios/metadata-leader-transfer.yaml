@@ -5,7 +5,7 @@ about: >-
   arrive meanwhile are retried and applied once. etcd served stale reads in this window until it rejected reads during a
   transfer.
 seed: 15
-cluster: { nodes: 3, metadata: true }
+cluster: { nodes: 3 }
 workload:
   target: settings
   clients: 6

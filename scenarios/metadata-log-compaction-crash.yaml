@@ -3,7 +3,7 @@ about: >-
   The metadata log is compacted every few entries, and syncs are slow, so that power losses often interrupt a compaction. A node
   must restart with every change whose log entry is gone. Settings are rarely overwritten, so a missing change stays missing.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true }
 buggify_sites: ["the metadata's log is cut early, and its states often compared"]
 disk: { latency: { median: 10ms, p99: 20ms } }
 workload:

@@ -4,7 +4,7 @@ about: >-
   since a majority could be deciding elsewhere. When one of the three returns, the group resumes with every acknowledged
   write. MongoDB's first election protocol, like every system with forced failover, lost writes here.
 seed: 17
-cluster: { nodes: 5, replication: 3, metadata: true }
+cluster: { nodes: 5, replication: 3 }
 workload:
   target: settings
   clients: 6

@@ -5,7 +5,7 @@ about: >-
   If the empty disk could vote, they would elect a leader and lose acknowledged changes. They must wait for the node
   that has them.
 seed: 21
-cluster: { nodes: 3, metadata: true }
+cluster: { nodes: 3 }
 workload:
   target: settings
   clients: 6

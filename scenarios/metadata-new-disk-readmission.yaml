@@ -5,7 +5,7 @@ about: >-
   removes it from the voters, and readmits the node as a new member. Redpanda, RabbitMQ's queues and others document
   such disk loss as a way to break Raft.
 seed: 18
-cluster: { nodes: 3, metadata: true }
+cluster: { nodes: 3 }
 workload:
   target: settings
   clients: 6

@@ -5,7 +5,7 @@ about: >-
   reads; one that first confirms with a majority does not answer. TiDB, YugabyteDB and others let leases outlive a
   pause; etcd 3 confirms.
 seed: 23
-cluster: { nodes: 3, metadata: true }
+cluster: { nodes: 3 }
 workload:
   target: settings
   clients: 6

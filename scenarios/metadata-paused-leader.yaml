@@ -4,7 +4,7 @@ about: >-
   flight, still acting as leader. There are no leases, so safety does not depend on elapsed time: its next message is
   answered with a newer term. Such pauses recur in Jepsen's reports on lease-based systems.
 seed: 13
-cluster: { nodes: 3, metadata: true }
+cluster: { nodes: 3 }
 workload:
   target: settings
   clients: 6

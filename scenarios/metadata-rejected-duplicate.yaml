@@ -4,7 +4,7 @@ about: >-
   long delay. A node that rejected the first copy of a request as a non-leader may be leader when the second arrives. It
   must not apply it, because the client was already told that nothing changed.
 seed: 1
-cluster: { nodes: 2, replication: 2, partitions: 2, metadata: true, timeout: 500ms, buggify: true }
+cluster: { nodes: 2, replication: 2, partitions: 2, timeout: 500ms, buggify: true }
 network: { latency: { median: 5ms, p99: 500ms }, duplicate: 50% }
 workload:
   clients: 16

@@ -3,7 +3,7 @@ about: >-
   Every node of the metadata group is restarted in turn, as for an upgrade, with and without a power loss. A majority is
   always up, so requests are always answered within the duration of an election.
 seed: 21
-cluster: { nodes: 3, metadata: true }
+cluster: { nodes: 3 }
 workload:
   target: settings
   clients: 6

@@ -4,7 +4,7 @@ about: >-
   instead of the membership entries. It must adopt the snapshot's membership. A node that kept the membership from its
   old log would count the wrong majority in an election (hashicorp/raft and etcd both had snapshots with stale members).
 seed: 25
-cluster: { nodes: 5, replication: 3, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, buggify: true }
 workload:
   target: settings
   clients: 6

@@ -5,7 +5,7 @@ about: >-
   after it. A restarted node must find its documents, snapshot and log consistent, whichever was synced last. etcd
   applied entries twice, or not at all, when the applied index was saved separately from the data (etcd 13766).
 seed: 3
-cluster: { nodes: 5, replication: 3, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, buggify: true }
 network: { latency: { median: 2ms, p99: 20ms }, loss: 2%, duplicate: 2% }
 disk: { latency: { median: 20ms, p99: 60ms }, survival: random }
 buggify_sites: ["the metadata's log is cut early, and its states often compared", "bytes in a stored piece of a metadata snapshot"]

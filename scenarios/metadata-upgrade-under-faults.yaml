@@ -1,10 +1,10 @@
 name: a cluster upgrade under load loses no write
 about: >-
-  Five nodes start at cluster version 2 and are upgraded twice, while the metadata leader loses power and partitions move.
-  Nodes learn of each version at different times, so coordinators and replicas briefly follow different rules. Quorum
-  operations stay linearizable, and both upgrades complete.
+  Five nodes start at cluster version 5 and are upgraded, while the metadata leader loses power and partitions move.
+  Nodes learn of the new version at different times, so coordinators and replicas briefly follow different rules. Quorum
+  operations stay linearizable, and the upgrade completes.
 seed: 1
-cluster: { nodes: 5, replication: 3, metadata: true, version: 2, upgrades: [{ at: 3s, to: 3 }, { at: 7s, to: 4 }] }
+cluster: { nodes: 5, replication: 3, version: 5, upgrades: [{ at: 3s }] }
 workload:
   duration: 12s
   mix: { read: 50, write: 50 }

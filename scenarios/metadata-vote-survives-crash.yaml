@@ -5,7 +5,7 @@ about: >-
   synced with the term, two candidates win a majority and write divergent logs (the first rule of figure 2 in the Raft
   paper).
 seed: 24
-cluster: { nodes: 5, replication: 3, metadata: true, timeout: 4s }
+cluster: { nodes: 5, replication: 3, timeout: 4s }
 disk: { latency: { median: 500us, p99: 5ms }, survival: random }
 workload:
   target: settings

@@ -5,7 +5,7 @@ about: >-
   vote could vote twice in a term and elect two leaders. Several Raft libraries persisted term and vote separately;
   LogCabin's author lists this among the most common mistakes.
 seed: 16
-cluster: { nodes: 3, metadata: true }
+cluster: { nodes: 3 }
 disk: { latency: { median: 1ms, p99: 20ms }, survival: random }
 workload:
   target: settings

@@ -5,7 +5,7 @@ about: >-
   Leaders lose power at any step. Naive single-server changes once elected two leaders in one term (Ongaro's 2015
   correction), and CockroachDB and etcd have both lost quorum during such changes.
 seed: 14
-cluster: { nodes: 4, replication: 3, metadata: true }
+cluster: { nodes: 4, replication: 3 }
 disk: { latency: { median: 500us, p99: 5ms }, survival: random }
 workload:
   target: settings

@@ -5,7 +5,7 @@ about: >-
   in one half is found on n3 by the other half's next quorum. Leader elections have livelocked on this topology;
   leaderless quorums should be unaffected.
 seed: 7
-cluster: { nodes: 5, replication: 5, partitions: 64, metadata: true }
+cluster: { nodes: 5, replication: 5, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 15

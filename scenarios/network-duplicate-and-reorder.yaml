@@ -6,7 +6,7 @@ about: >-
   duplicated too: executing the second copy of a write would give it a newer timestamp and undo the writes in between.
   Latency may change, but results must not.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 2ms, p99: 120ms }, loss: 0.5%, duplicate: 20% }
 workload:
   clients: 8

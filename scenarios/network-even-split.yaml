@@ -5,7 +5,7 @@ about: >-
   partition heals. An even replication factor tolerates no more failures than the odd one below it, and rounding the
   quorum down causes split brain.
 seed: 7
-cluster: { nodes: 4, replication: 4, partitions: 64, metadata: true }
+cluster: { nodes: 4, replication: 4, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 40

@@ -4,7 +4,7 @@ about: >-
   Each side repeatedly receives only some of the other's writes. Operations that span a partition must be counted
   correctly, and a system that changed membership at every flap would make no progress.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 15

@@ -5,7 +5,7 @@ about: >-
   wait: the two fast replicas answer, and p99 latency through the fast nodes is unaffected. Clients of the slow node get
   slow but correct results.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 4ms } }
 workload:
   clients: 9

@@ -4,7 +4,7 @@ about: >-
   elections. Leaderless quorums only need to intersect, and two majorities of five always do, whatever each node's view
   of the others. No read may be stale, and since each node reaches two others, most keys are available everywhere.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 10

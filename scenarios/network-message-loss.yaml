@@ -4,7 +4,7 @@ about: >-
   outcome reported to the client must be correct in both. A timeout reported as a failure would appear here as a phantom
   value (Scylla issue 7258), and a network error counted as an acknowledgement (MongoDB 2.4) as a lost write.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 20ms } }
 workload:
   clients: 20

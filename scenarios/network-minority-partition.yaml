@@ -4,7 +4,7 @@ about: >-
   the other two have accepted newer writes, so it must reject every quorum request: its availability is exactly zero,
   while the other two are unaffected. A node that answers here has counted itself twice.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 60

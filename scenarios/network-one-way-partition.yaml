@@ -5,7 +5,7 @@ about: >-
   may hold writes that no coordinator counted. Every quorum must find every acknowledged write; unacknowledged writes
   are `unknown` and may appear later.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 6

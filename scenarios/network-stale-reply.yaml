@@ -3,7 +3,7 @@ about: >-
   n1 restarts twice while the other replicas are paused. They then answer the requests of both processes. If the second had reused the
   request ids of the first, it would take the earlier replies for answers about other keys.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 8 }
 workload: { clients: 300, duration: 5s, rate: 200/s }
 faults:
   - { at: 2s, for: 900ms, pause: { node: n2 } }

@@ -5,7 +5,7 @@ about: >-
   while the original executes, and a write reported as not applied becomes visible. The same happens if the original is
   rejected and the duplicate is admitted a moment later.
 seed: 3
-cluster: { nodes: 3, replication: 3, buggify: true, metadata: true }
+cluster: { nodes: 3, replication: 3, buggify: true }
 network: { latency: { median: 4ms, p99: 40ms }, duplicate: 50% }
 workload:
   clients: 48

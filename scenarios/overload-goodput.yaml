@@ -6,7 +6,7 @@ about: >-
   timestamp, and reject the rest immediately so that clients can back off. Hints wait, because each would displace a
   client's write. Afterwards all writes are admitted again at once.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 30000000, memory_bytes: 60000000, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 30000000, memory_bytes: 60000000 }
 # A backup would go to the same disks, and take the capacity that the expectation counts on.
 operator: { backups: false }
 workload:

@@ -5,7 +5,7 @@ about: >-
   failure. Nodes ask before they resend, and refuse what they cannot serve in time, so goodput returns to that of the
   same run without the pause, although clients retry too.
 seed: 1
-cluster: { nodes: 3, partitions: 8, metadata: true }
+cluster: { nodes: 3, partitions: 8 }
 machines: { link: 150kB/s }
 operator: { backups: false }
 workload:

@@ -4,7 +4,7 @@ about: >-
   waiting, and all of them can finish within their timeout. A replica that treated one late write as overload would
   reject the others, although that does not make the sync any faster.
 seed: 1
-cluster: { nodes: 3, replication: 3, metadata: true }
+cluster: { nodes: 3, replication: 3 }
 workload:
   clients: 4
   duration: 15s

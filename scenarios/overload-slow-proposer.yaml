@@ -4,7 +4,7 @@ about: >-
   linearizable writes that it proposes time out: a grey failure. The other nodes compare it with each other and take
   its roles. Their clients must then do as well as in the same run with n3 cut off.
 seed: 1
-cluster: { nodes: 3, partitions: 8, metadata: true }
+cluster: { nodes: 3, partitions: 8 }
 operator: { backups: false }
 workload:
   clients: 9

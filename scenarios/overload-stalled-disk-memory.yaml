@@ -4,7 +4,7 @@ about: >-
   rejects the rest, and the other two nodes form the quorum. A node that limited the number of requests instead of their
   bytes would accept them all and run out of memory.
 seed: 4
-cluster: { nodes: 3, replication: 3, partitions: 16, memory_bytes: 16MiB, memtable_bytes: 4MiB, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16, memory_bytes: 16MiB, memtable_bytes: 4MiB }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 40

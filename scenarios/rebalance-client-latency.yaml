@@ -3,7 +3,7 @@ about: >-
   One of five nodes is drained under load, and the data is then rebalanced back. Streaming is throttled to leave the
   disks to clients half of the time, so p99 latency stays below twice its baseline.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 5ms } }
 disk: { latency: { median: 200us, p99: 2ms } }
 workload:

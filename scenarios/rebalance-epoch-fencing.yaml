@@ -5,7 +5,7 @@ about: >-
   rejecting replica and resumes without intervention. Cassandra's nodes routed by gossip and disagreed about ownership
   for minutes, which lost writes (CASSANDRA-15264 and related issues led to transactional metadata).
 seed: 22
-cluster: { nodes: 5, replication: 3, metadata: true }
+cluster: { nodes: 5, replication: 3 }
 workload:
   clients: 8
   duration: 30s

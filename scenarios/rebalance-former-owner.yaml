@@ -3,7 +3,7 @@ about: >-
   Data is rebalanced repeatedly while two nodes at a time are partitioned from the others, sometimes just as their
   partitions change owner. The two have a stale placement and agree with each other, but must not serve requests.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 16

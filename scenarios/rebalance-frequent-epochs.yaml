@@ -5,7 +5,7 @@ about: >-
   timestamp; a replica that is behind fetches the placement from the coordinator before it responds. A quorum counts
   responses from one epoch only.
 seed: 1
-cluster: { nodes: 5, replication: 3, metadata: true }
+cluster: { nodes: 5, replication: 3 }
 workload:
   clients: 40
   duration: 20s

@@ -4,7 +4,7 @@ about: >-
   retried there with its original version. Otherwise the retry could overwrite the write of a client that had already
   read and replaced the first attempt.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, partitions: 8, buggify: true }
 network: { latency: { median: 2ms, p99: 60ms } }
 workload:
   clients: 24

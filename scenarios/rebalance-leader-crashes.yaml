@@ -4,7 +4,7 @@ about: >-
   crashes about once a second. The plan is in the replicated log, so the next leader resumes it: no partition moves
   twice needlessly or stays half moved, and no acknowledged write is lost.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

@@ -4,7 +4,7 @@ about: >-
   therefore needs a quorum of both the current and the pending replicas. Otherwise its last copy may be on the departing
   node. There are many keys and few reads, so read repair does not mask a loss.
 seed: 1
-cluster: { nodes: 4, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 4, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 20

@@ -4,7 +4,7 @@ about: >-
   new owner streams from the other replica, which missed the writes. The node that acknowledged them must keep them
   until it has handed them over.
 seed: 1
-cluster: { nodes: 4, replication: 2, partitions: 16, metadata: true }
+cluster: { nodes: 4, replication: 2, partitions: 16 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 10

@@ -3,7 +3,7 @@ about: >
   A partition moves while the only node that holds some writes at one is down. That node stays a pending source and keeps its
   rows, and it hands them over to the new replicas when it returns.
 seed: 6
-cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 4, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 8, duration: 14s, rate: 100/s, keys: { count: 1500, distribution: uniform }, mix: { read: 14, write: 86 }, consistency: { read: one, write: one } }
 faults:

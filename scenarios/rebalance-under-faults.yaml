@@ -5,7 +5,7 @@ about: >-
   old replicas serve reads, and each write needs a quorum of both sets. Cassandra sent reads to new owners of a range
   that had not received all earlier writes (CASSANDRA-19344).
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

@@ -3,7 +3,7 @@ about: >-
   While a partition moves, a write needs a quorum of both the current and the pending replicas. Hinted handoff and anti-entropy
   would soon make up for a write that had only the first, so their messages are dropped, as are many of the writes to replicas.
 seed: 1
-cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true, timeout: 300ms }
+cluster: { nodes: 4, replication: 3, partitions: 8, timeout: 300ms }
 network: { latency: { median: 5ms, p99: 30ms } }
 workload:
   clients: 80

@@ -6,7 +6,7 @@ about: >-
   they have persisted. Viewstamped Replication Revisited (2012, section 4.3) silences a recovering replica for the same
   reason; in Cassandra the hazard is replacing a node without bootstrap.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 30

@@ -5,7 +5,7 @@ about: >-
   before the next disk is lost. In the end no original disk remains, and no write is lost. The replica that missed
   writes is streamed first, so a rebuild that relied on one source would lose them.
 seed: 3
-cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   target: keyspace

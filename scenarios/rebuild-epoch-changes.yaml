@@ -3,7 +3,7 @@ about: >
   New placement epochs begin faster than a lost disk can be rebuilt. They leave its replica sets unchanged, so the rebuild must
   keep its progress; one that started again at every epoch would never end.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload:
   clients: 6

@@ -4,7 +4,7 @@ about: >-
   while can stream only from n3. One source of two does not intersect every majority, so n1 must not serve yet: together
   with n3 it would form a quorum without those writes. Cassandra bootstrapped from one replica until CASSANDRA-2434.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

@@ -5,7 +5,7 @@ about: >-
   serves at once, because it was never superseded. Had the new disk counted, the old one and n3 would now form a quorum
   that missed writes.
 seed: 2
-cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 20

@@ -3,7 +3,7 @@ about: >
   A lost disk is rebuilt over a link so slow that one page takes longer than the first timeout. With a fixed timeout the same page
   would be requested forever, so the timeout must grow until the transfer makes progress.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 4 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload:
   clients: 3

@@ -5,7 +5,7 @@ about: >-
   superseded and serves as before. The second time the new disk has been rebuilt and has acknowledged writes that the
   old one lacks, so the old disk is a stale copy and is rebuilt too.
 seed: 5
-cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

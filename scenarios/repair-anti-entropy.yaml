@@ -4,7 +4,7 @@ about: >-
   Anti-entropy continuously compares Merkle trees and sends only the differences, so the replicas converge without read
   repair. With read repair alone, rarely read data stays under-replicated (Dynamo, SOSP 2007, 4.7).
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, partitions: 32, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

@@ -3,7 +3,7 @@ about: >-
   Two of five nodes are down while a thousand keys are written, and return at the same time. Hint replay and
   anti-entropy repair bring them up to date under load, and p99 latency stays below twice its baseline.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 5ms } }
 disk: { latency: { median: 200us, p99: 2ms } }
 workload:

@@ -3,7 +3,7 @@ about: >-
   n3 misses the only write of a key, and gets no hint. A read at `all` finds the row on a majority, so it need not wait for a write-back.
   It must still repair n3, which then serves the row alone.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 8 }
 workload:
   clients: 2
   duration: 3s

@@ -4,7 +4,7 @@ about: >-
   cannot compare the replicas and must not report them as equal. An operator might remove a disk on the strength of such
   a report.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, memtable_bytes: 8192 }
+cluster: { nodes: 3, replication: 3, partitions: 8, memtable_bytes: 8192 }
 disk: { latency: { median: 80us, p99: 1ms } }
 workload:
   clients: 8

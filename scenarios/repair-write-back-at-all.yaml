@@ -3,7 +3,7 @@ about: >-
   A write reaches only its coordinator and times out. A scan at `all` may return it only once a majority has it, although write-backs are
   slow. Otherwise a quorum read of the other two replicas would go back in time.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 8 }
 network: { links: [{ from: [n1], to: [n2, n3], latency: 50ms }] }
 workload:
   clients: 3

@@ -4,7 +4,7 @@ about: >-
   a late response often brings an even newer one. The write-back confirms only the older of the two, so only that one
   may be returned: the next read could miss the newer one.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 30ms } }
 workload:
   clients: 16

@@ -6,7 +6,7 @@ about: >-
   wait for its write-backs returns versions that later reads miss, as Dynamo-style systems with asynchronous read repair
   have done.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 20

@@ -5,7 +5,7 @@ about: >-
   quorums intersect. A read that finds a version on too few replicas therefore writes it back, and waits for a majority
   before responding (Attiya, Bar-Noy and Dolev, 1995). Reads are slower, but never contradict each other.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 80us, p99: 2ms }, nodes: [{ node: n2, latency: 80ms }, { node: n3, latency: 80ms }] }
 workload:

@@ -6,7 +6,7 @@ about: >-
   replicas that had responded would fail the read, although two of three replicas are healthy. Cassandra 3 had such a
   bug (CASSANDRA-10726).
 seed: 1
-cluster: { nodes: 3, replication: 3, metadata: true }
+cluster: { nodes: 3, replication: 3 }
 network:
   latency: { median: 1ms, p99: 5ms }
   links: [{ from: [n3], to: [n1, n2], latency: { median: 20ms, p99: 40ms } }]

@@ -6,7 +6,7 @@ about: >-
   that the next read, from n2 and the third replica, misses. MongoDB 2.4 counted errors as acknowledgements in this way
   (Jepsen, 2013). Write-backs to the other replicas are delayed, so that the rejection arrives first.
 seed: 1
-cluster: { nodes: 3, replication: 3, metadata: true }
+cluster: { nodes: 3, replication: 3 }
 workload:
   clients: 12
   duration: 12s

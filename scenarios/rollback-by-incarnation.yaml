@@ -1,10 +1,9 @@
-name: at cluster version 2, an old disk copy is recognised by its incarnation
+name: a disk copy from before the last start is recognised after a power loss
 about: >-
   n1 restarts, acknowledges writes that n2 misses, and is then put back from a copy made before that restart. All nodes lose power,
-  so no leader remembers what n1 has acknowledged; later cluster versions store that. Only the recorded incarnation shows that
-  the copy must be rebuilt before it serves.
+  so only stored state shows that the copy must be rebuilt before it serves, such as the recorded incarnation.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, version: 2 }
+cluster: { nodes: 3, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 10, duration: 14s, rate: 100/s, keys: { count: 200, distribution: uniform }, mix: { read: 50, write: 50 } }
 faults:

@@ -4,7 +4,7 @@ about: >-
   tombstones have been purged from every replica. The node is rebuilt from the others, and drops the rows that they no
   longer have.
 seed: 3
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true, gc_grace: 4s }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 8

@@ -4,7 +4,7 @@ about: >-
   commands at random nodes, and then follows the runbooks. No node may serve a second cluster, and no write may be lost
   unless every disk that held it was damaged and a command said so.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 10ms } }
 operator: { backups: false, disasters: true }
 workload:

@@ -3,7 +3,7 @@ about: >
   n1 loses its disk, and the rebuild waits for n2. Then n1 starts from a snapshot of the lost disk's last incarnation. The lost disk
   itself could serve again at once, but the snapshot lacks writes that n2 missed too.
 seed: 2
-cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 10, duration: 20s, rate: 100/s, target: registers, keys: { count: 200, distribution: uniform }, mix: { read: 50, write: 50 } }
 faults:

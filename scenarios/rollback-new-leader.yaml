@@ -3,7 +3,7 @@ about: >
   All nodes lose power, and n1 returns from a snapshot of its last incarnation. It lacks writes that n2 missed too. The voters have
   stored that n1 acknowledged a later metadata entry, so it must be rebuilt before it serves.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 10, duration: 16s, rate: 100/s, target: registers, keys: { count: 200, distribution: uniform }, mix: { read: 50, write: 50 } }
 faults:

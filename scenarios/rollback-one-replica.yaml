@@ -2,12 +2,10 @@ name: rolling back one replica of three loses no write
 about: >-
   An operator restores a machine from an old snapshot and starts it. The node has silently lost what it acknowledged
   since, including deletes, so it has old values where others have tombstones. With one of three replicas rolled back,
-  every acknowledged write is still on at least one other node. Its newer timestamp must win during repair, so that no
-  deleted value is resurrected. Until then, stale reads from a quorum of the restored node and a lagging one are beyond
-  the fault budget and do not fail the run.
+  every acknowledged write is still on at least one other node. The others detect the old disk, and it is rebuilt from
+  them, so that no deleted value is resurrected.
 seed: 7
-# A fixed ring: a metadata group would detect the old disk and rebuild it.
-cluster: { nodes: 3, replication: 3, partitions: 64, metadata: false }
+cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 6

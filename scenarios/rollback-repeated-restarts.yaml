@@ -3,7 +3,7 @@ about: >
   An old copy of a disk is started more often than the original before it reaches the metadata group. Its count of starts must not
   overtake the recorded one: it is recognised as old all the same, and rebuilt.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 10, duration: 25s, rate: 100/s, target: registers, keys: { count: 200, distribution: uniform }, mix: { read: 50, write: 50 } }
 faults:

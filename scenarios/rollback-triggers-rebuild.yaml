@@ -5,7 +5,7 @@ about: >-
   disk's incarnation and detects the repeat, so the disk gets a new identity and is rebuilt, with most rows already in
   place. A copy taken since the node's last start cannot be detected.
 seed: 2
-cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 12

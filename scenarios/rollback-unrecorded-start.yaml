@@ -4,7 +4,7 @@ about: >-
   acknowledges writes that n2 misses. When the copy is put back, under a new metadata leader, it announces the start that the first
   process left pending. It must be recognised as old, or n2 and n3 would form a quorum without those writes.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true, timeout: 500ms }
+cluster: { nodes: 5, replication: 3, partitions: 8, timeout: 500ms }
 workload:
   clients: 6
   duration: 15s

@@ -3,7 +3,7 @@ about: >
   An old copy of a disk starts where no metadata leader can be reached, so nothing confirms that it is current. It lacks
   acknowledged writes, and must not answer in any quorum however long it waits.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 10, duration: 25s, rate: 100/s, target: registers, keys: { count: 200, distribution: uniform }, mix: { read: 50, write: 50 } }
 faults:

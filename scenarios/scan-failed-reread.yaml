@@ -5,7 +5,7 @@ about: >-
   return a page that looks complete but lacks an acknowledged write, silently corrupting any backup or aggregate built
   on it. Vitess returned such results when a shard did not answer.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 16, timeout: 300ms, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16, timeout: 300ms }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 8

@@ -5,7 +5,7 @@ about: >-
   end early, within a row or a range; nodes lose power and disks, and data is rebalanced. Every access path must return
   a row's latest cells, and none that were deleted, evicted or expired.
 seed: 1
-cluster: { nodes: 4, replication: 3, partitions: 16, metadata: true, buggify: true }
+cluster: { nodes: 4, replication: 3, partitions: 16, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0.1%, duplicate: 0.1% }
 workload:
   clients: 12

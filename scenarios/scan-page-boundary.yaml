@@ -5,7 +5,7 @@ about: >-
   furthest position instead would make the next page skip rows. Every read is a scan across its key, and must return the
   same as a point read.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 1048576, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 1048576 }
 workload:
   clients: 6
   duration: 10s

@@ -5,7 +5,7 @@ about: >-
   and diverge during a network partition. The merged page is complete only up to the end of the shortest one.
   Cassandra's indexes and views missed rows in this way (CASSANDRA-13405, CASSANDRA-8421).
 seed: 1
-cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 4, replication: 3, partitions: 8 }
 workload:
   clients: 8
   duration: 12s

@@ -4,7 +4,7 @@ about: >-
   Concurrent values are kept as siblings. Each later write replaces all siblings that its client has read, so they do
   not accumulate (sibling explosion in Riak).
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 20ms, p99: 80ms } }
 workload:
   clients: 30

@@ -5,7 +5,7 @@ about: >-
   siblings keyspace keeps both, and the next client merges them, so no later read misses an acknowledged item (Dynamo,
   SOSP 2007, 4.4).
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, partitions: 32, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 4%, duplicate: 1% }
 workload:
   clients: 10

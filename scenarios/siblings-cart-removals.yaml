@@ -5,7 +5,7 @@ about: >-
   that the removing client had seen it (Dynamo, SOSP 2007, 4.4: deleted items can resurface). Only a concurrent write
   that had not seen the removal may restore an item.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
+cluster: { nodes: 5, replication: 3, partitions: 32, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 4%, duplicate: 1% }
 workload:
   clients: 10

@@ -4,7 +4,7 @@ about: >-
   that the others are down and reject writes immediately as not applied. That must hold on the coordinating replica too.
   Otherwise a client that retries elsewhere would find the item twice.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 32 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 10

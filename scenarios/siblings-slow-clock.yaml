@@ -3,7 +3,7 @@ about: >
   A node with a slow clock writes siblings after tombstone GC has raised the watermark. Each new dot must be lifted above the
   watermark, because other replicas would take a lower one for a sibling that was deleted and purged.
 seed: 3
-cluster: { nodes: 5, replication: 3, partitions: 16, buggify: true, gc_grace: 4s, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 16, buggify: true, gc_grace: 4s }
 network: { latency: { median: 1ms, p99: 5ms } }
 clocks: [{ node: n1, skew: -20s }]
 workload:

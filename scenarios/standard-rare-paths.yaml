@@ -7,7 +7,7 @@ about: >-
   occur meanwhile, exposing code that relies on typical timing. FoundationDB calls this buggify (Zhou et al., SIGMOD
   2021).
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, memtable_bytes: 8192, buggify: true, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, memtable_bytes: 8192, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1%, duplicate: 1% }
 disk: { latency: { median: 500us, p99: 5ms }, survival: random }
 workload:

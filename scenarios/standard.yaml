@@ -4,7 +4,7 @@ about: >-
   with three replicas, with one power loss, one partition and every check. Read it before you write your own scenario,
   because it uses each section once.
 seed: 42
-cluster: { nodes: 5, replication: 3, partitions: 128, durability: always, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 128, durability: always }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0.1%, duplicate: 0.1% }
 disk: { latency: { median: 80us, p99: 2ms } }
 workload:

@@ -6,7 +6,7 @@ about: >-
   (Cassandra's zombies). Here a third of all operations are deletes on a few keys, memtables of a few kilobytes force
   constant flushes and compactions, and nodes lose power.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 16384, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 16384 }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1% }
 disk: { latency: { median: 500us, p99: 5ms }, survival: random }
 workload:

@@ -3,7 +3,7 @@ about: >-
   Some internode writes arrive fifteen seconds late, after their key was deleted and the tombstone purged from every
   replica. No newer version shadows them, but they must not be accepted as new writes.
 seed: 3
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true, gc_grace: 4s }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 8

@@ -5,7 +5,7 @@ about: >-
   value may return. Cassandra purges tombstones after ten days whether or not every replica has them, and warns of the
   consequences.
 seed: 33
-cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 5, replication: 3, partitions: 16, buggify: true, gc_grace: 4s }
 network: { latency: { median: 1ms, p99: 10ms }, duplicate: 1% }
 workload:
   clients: 12

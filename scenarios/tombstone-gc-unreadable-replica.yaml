@@ -4,7 +4,7 @@ about: >-
   others purge tombstones only after every replica has confirmed that it has them. A replica that responds but cannot
   read the range has not confirmed. Otherwise its old values would be resurrected.
 seed: 3
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true, gc_grace: 4s, memtable_bytes: 4096 }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true, gc_grace: 4s, memtable_bytes: 4096 }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 10

@@ -5,7 +5,7 @@ about: >-
   did not respond for one partition counts as missing for the next one too. Otherwise its old values are resurrected
   when it returns.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 8, buggify: true, gc_grace: 4s }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 8

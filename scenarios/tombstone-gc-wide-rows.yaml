@@ -5,7 +5,7 @@ about: >-
   lose disks or are partitioned, and data is rebalanced. No deleted cell may return, and no cell written after the
   tombstone may be lost.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 5, replication: 3, partitions: 16, buggify: true, gc_grace: 4s }
 network: { latency: { median: 1ms, p99: 10ms }, duplicate: 1% }
 workload:
   clients: 12

@@ -4,7 +4,7 @@ about: >-
   that node has them too, even past the GC grace period. Otherwise its old values would be the only versions left, and
   would spread to all replicas.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 8

@@ -4,7 +4,7 @@ about: >-
   power repeatedly, while writes from fifteen seconds earlier are still in flight. A node that lost its watermark would
   accept such a write as new and resurrect deleted data.
 seed: 3
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true, gc_grace: 4s }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 8

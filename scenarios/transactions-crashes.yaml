@@ -4,7 +4,7 @@ about: >-
   any two steps. Other requests and the replicas of the record abort or complete what is left. No transfer is applied
   in part or twice, all replies fit one order, and a change feed has every change once.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, timeout: 500ms }
+cluster: { nodes: 3, replication: 3, partitions: 8, timeout: 500ms }
 network: { latency: { median: 2ms, p99: 10ms } }
 models: [transactions]
 workload:

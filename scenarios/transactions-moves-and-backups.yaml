@@ -4,7 +4,7 @@ about: >-
   backed up every few seconds meanwhile. No record changes between the checkpoints of a backup, so the restored accounts
   have their sum.
 seed: 1
-cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true, timeout: 500ms }
+cluster: { nodes: 4, replication: 3, partitions: 8, timeout: 500ms }
 network: { latency: { median: 1ms, p99: 5ms } }
 models: [transactions]
 operator: { backups: true }

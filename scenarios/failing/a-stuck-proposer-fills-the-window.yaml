@@ -3,7 +3,7 @@ about: >-
   Forwarded writes do not reach n2, which still answers probes. They move on to another proposer, but take seconds, so n1 shrinks
   its window and refuses up to 9% of the requests as overloaded. Many seeds fail.
 seed: 4
-cluster: { nodes: 3, replication: 3, metadata: true, timeout: 5s }
+cluster: { nodes: 3, replication: 3, timeout: 5s }
 workload:
   target: registers
   clients: 12

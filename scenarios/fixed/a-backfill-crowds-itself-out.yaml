@@ -3,7 +3,7 @@ about: >-
   An undone migration republishes documents while replicas have room for few requests. Refused rewrites are repeated one at a time.
 seed: 9302863
 generated: true
-cluster: { nodes: 4, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 3, upgrades: [{ at: 913ms, to: 5 }], gc_grace: 800s }
+cluster: { nodes: 4, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 800s }
 buggify_sites:
   - "Raft appends in flight"
   - "a node has room for few requests"

@@ -3,7 +3,7 @@ about: >-
   The only copy of a block rots, but every key can still be read. A backfill waits for the operator, as an index build does.
 seed: 10301315
 generated: true
-cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 800ms }
+cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 800ms }
 models: [transactions]
 operator: { backups: true, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 1ms, p99: 5ms }, loss: 0%, duplicate: 0% }

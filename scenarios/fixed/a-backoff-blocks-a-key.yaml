@@ -4,7 +4,7 @@ about: >-
   timed out behind it.
 seed: 5200645
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 models: [tables]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 293.623ms }
 network: { latency: { median: 100us, p99: 200us }, loss: 0%, duplicate: 0% }

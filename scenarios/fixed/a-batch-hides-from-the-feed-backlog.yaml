@@ -4,7 +4,7 @@ about: >-
   after a spike.
 seed: 12003248
 generated: true
-cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, feed: true }
 network: { latency: { median: 500us, p99: 1ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 80us, p99: 800us }, survival: random }

@@ -4,7 +4,7 @@ about: >-
   now names contention too.
 seed: 27
 generated: true
-cluster: { nodes: 5, replication: 5, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 5, replication: 5, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 models: [transactions]
 operator: { backups: true, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: 10ms, loss: 0%, duplicate: 1% }

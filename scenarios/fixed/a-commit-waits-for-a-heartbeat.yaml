@@ -3,7 +3,7 @@ about: >-
   A follower whose window of appends was full learned of a commit only with the next heartbeat, after its request's timeout.
 seed: 5100579
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: none, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: none, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "Raft appends in flight"
   - "a backup without a hold stalls"

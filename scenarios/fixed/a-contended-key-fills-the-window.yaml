@@ -3,7 +3,7 @@ about: >-
   Requests that compete for one key fill the admission window. Those for other keys must still run.
 seed: 10603127
 generated: true
-cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 3, upgrades: [{ at: 8.267s, to: 4 }], gc_grace: 4s }
+cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 4s }
 buggify_sites:
   - "a backup without a hold stalls"
   - "a lone write goes through the queue"

@@ -3,7 +3,7 @@ about: >-
   A crash delayed a rebalance that fills the links, and `recovery` blamed the crash for its cost. The check now looks at the twin's own rebalance, and rows of 1 kB get digests on full links.
 seed: 11600365
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 1.656679s }
 network: { latency: { median: 500us, p99: 25ms }, loss: 0%, duplicate: 0% }
 disk: { latency: 500us, survival: random }

@@ -3,7 +3,7 @@ about: >-
   A proposal reaches no disk, and GC removes its promise. The lower row that repair has spread is then chosen, which is no fork.
 seed: 11110276
 generated: true
-cluster: { nodes: 4, replication: 3, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 4, replication: 3, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "Raft appends in flight"
   - "a flush waits before the manifest names its tables"

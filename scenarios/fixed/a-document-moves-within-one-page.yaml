@@ -3,7 +3,7 @@ about: >-
   A document moved beyond an empty page of a query, and back before the coordinator had continued that page.
 seed: 5400170
 generated: true
-cluster: { nodes: 7, replication: 5, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 7, replication: 5, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 keyspaces: [{ kind: wide, replication: 3 }]
 models: [documents, counters, transactions]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 930185
 generated: true
-cluster: { nodes: 3, replication: 2, partitions: 4, durability: none, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 3, replication: 2, partitions: 4, durability: none, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "Raft appends in flight"
   - "a clock jump is believed after a few seconds"

@@ -2,7 +2,7 @@ name: a feed with 128 shards ends over slow links
 about: >-
   Links take 20 ms, and a page of a feed reads every shard twice. It must do so within its timeout.
 seed: 42
-cluster: { nodes: 7, replication: 3, partitions: 128, timeout: 1s, metadata: true, gc_grace: 4s }
+cluster: { nodes: 7, replication: 3, partitions: 128, timeout: 1s, gc_grace: 4s }
 network: { latency: { median: 20ms, p99: 100ms } }
 disk: { latency: 80us, nodes: [{ node: n5, latency: { median: 20ms, p99: 100ms } }] }
 workload:

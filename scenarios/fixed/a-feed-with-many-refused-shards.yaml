@@ -3,7 +3,7 @@ about: >-
   Nodes with little room refuse most of the reads of 128 shards. One at a time, those would outlast every timeout.
 seed: 11107793
 generated: true
-cluster: { nodes: 5, replication: 2, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 5, replication: 2, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "a backup stalls before its checkpoint"
   - "a clock jump is believed after a few seconds"

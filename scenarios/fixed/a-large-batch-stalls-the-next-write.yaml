@@ -3,7 +3,7 @@ about: >-
   A feed writes one batch that is larger than the memory of the engine. The next write must wait for its flush instead of failing.
 seed: 2948
 generated: true
-cluster: { nodes: 4, replication: 2, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 800s }
+cluster: { nodes: 4, replication: 2, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 800s }
 buggify_sites:
   - "a backup stalls before its checkpoint"
   - "a clock jump is believed after a few seconds"

@@ -4,7 +4,7 @@ about: >-
   that is kept for three seconds expires. The generator demanded that no cell is lost, although retention follows the clocks.
 seed: 8
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false }
+cluster: { nodes: 1, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false }
 network: { latency: 500us, loss: 0%, duplicate: 0% }
 disk: { latency: 20us, survival: nothing }
 workload:

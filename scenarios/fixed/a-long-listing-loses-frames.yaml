@@ -3,7 +3,7 @@ about: >-
   The network loses 4% of its frames. The last listing of the model must repeat a page, because few listings lose none.
 seed: 33
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 4, gc_grace: 400s }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 400s }
 buggify_sites:
   - "a backup stalls before its checkpoint"
   - "a backup without a hold stalls"

@@ -3,7 +3,7 @@ about: >-
   With 5% of the metadata leader's messages lost, requests through healthy nodes timed out after two attempts. A forwarded request is now hedged.
 seed: 11503776
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 500us, p99: 5ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 80us, p99: 400us }, survival: random }

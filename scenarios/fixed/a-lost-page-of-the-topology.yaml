@@ -2,7 +2,7 @@ name: a backup begins over a lossy link
 about: >-
   The client reads the topology in many pages, and a tenth of its requests get no reply.
 seed: 3
-cluster: { nodes: 5, replication: 3, metadata: true }
+cluster: { nodes: 5, replication: 3 }
 network: { latency: { median: 2ms, p99: 30ms }, loss: 5%, duplicate: 5% }
 workload:
   target: settings

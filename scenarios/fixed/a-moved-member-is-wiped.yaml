@@ -3,7 +3,7 @@ about: >-
   A member swaps its address, and loses its disk before that is recorded. A node that joins later must reach it.
 seed: 10806329
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 3, upgrades: [{ at: 13.915s, to: 5 }], gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 60m }
 buggify_sites:
   - "Raft appends in flight"
   - "a clock jump is believed after a few seconds"

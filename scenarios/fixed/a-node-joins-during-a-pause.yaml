@@ -3,7 +3,7 @@ about: >-
   On full links, a deferred step keeps sending writes to a fourth replica and prolongs the overload, so it must not wait.
 seed: 5705175
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 1.493971s }
 network: { latency: { median: 500us, p99: 25ms }, loss: 0%, duplicate: 5% }
 disk: { latency: { median: 500us, p99: 25ms }, survival: random }

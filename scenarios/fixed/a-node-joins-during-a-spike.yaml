@@ -3,7 +3,7 @@ about: >-
   A node joins while the disks are saturated. The steps of its moves must not void the votes of other partitions.
 seed: 5400372
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 1.601257s }
 network: { latency: { median: 100us, p99: 1ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 80us, p99: 160us }, survival: random }

@@ -3,7 +3,7 @@ about: >-
   A page ends within a column. The next quorum has a stale replica, and one that has reclaimed the next cells. No evicted cell may return.
 seed: 9403729
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "a commit waits between its append and its sync"
   - "a flush throws its tables away and begins again"

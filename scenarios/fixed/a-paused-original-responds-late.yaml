@@ -3,7 +3,7 @@ about: >-
   The members turn to the copy of a paused node, whose late responses must not get the copy's address recorded.
 seed: 21
 generated: true
-cluster: { nodes: 5, replication: 2, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 3, upgrades: [{ at: 2.53s, to: 4 }, { at: 7.558s, to: 5 }], gc_grace: 4s, zones: { n1: "us/a", n3: "us/b", n4: "us/b", n5: "eu/a" } }
+cluster: { nodes: 5, replication: 2, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 4s, zones: { n1: "us/a", n3: "us/b", n4: "us/b", n5: "eu/a" } }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a commit takes one write though more may wait"

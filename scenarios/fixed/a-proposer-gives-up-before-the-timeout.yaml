@@ -3,7 +3,7 @@ about: >-
   A forwarded write that is given less than its remaining time fails while a quorum could still answer.
 seed: 12200242
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: none, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: none, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "a flush waits before the manifest names its tables"
   - "a migration looks at a few documents at a time"

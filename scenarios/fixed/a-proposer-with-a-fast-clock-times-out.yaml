@@ -3,7 +3,7 @@ about: >-
   A forwarded write times out on a proposer with a fast clock. Its report must show the whole timeout.
 seed: 10202866
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms, zones: { n1: "eu/a", n2: "eu/b", n3: "eu/a" } }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800ms, zones: { n1: "eu/a", n2: "eu/b", n3: "eu/a" } }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a node is of a newer build, and adds to its messages"

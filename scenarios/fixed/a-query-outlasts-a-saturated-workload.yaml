@@ -4,7 +4,7 @@ about: >-
   unexplained, because the meters were no longer read.
 seed: 3000055
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 models: [transactions]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 500us, p99: 2.5ms }, loss: 0%, duplicate: 0% }

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 900258
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 8192, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s, zones: { n1: "us/b", n2: "eu/b", n3: "eu/b" } }
+cluster: { nodes: 3, replication: 3, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 8192, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s, zones: { n1: "us/b", n2: "eu/b", n3: "eu/b" } }
 buggify_sites:
   - "a commit takes one write though more may wait"
   - "a commit waits between its append and its sync"

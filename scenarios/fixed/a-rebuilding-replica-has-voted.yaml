@@ -3,7 +3,7 @@ about: >-
   A wiped node has voted for itself when it finds another replica down. The report must say that its own vote does not count.
 seed: 9201913
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 keyspaces: [{ kind: linearizable, replication: 3 }]
 models: [keys, cells, counters, transactions]
 operator: { backups: true, foreign_node: false, accepts_loss: true, reopens: true }

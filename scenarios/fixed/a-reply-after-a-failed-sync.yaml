@@ -4,7 +4,7 @@ about: >-
   It now does, and so also demands that they are recovered again.
 seed: 12610184
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 8192, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: false, buggify: true, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 8192, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 60m }
 buggify_sites:
   - "a backup without a hold stalls"
   - "a commit waits between its append and its sync"

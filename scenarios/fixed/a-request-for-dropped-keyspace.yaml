@@ -3,7 +3,7 @@ about: >-
   A request for a dropped internal keyspace reaches its proposer. It must be refused at once.
 seed: 10006319
 generated: true
-cluster: { nodes: 3, replication: 2, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 2, upgrades: [{ at: 313ms, to: 4 }, { at: 562ms, to: 5 }], gc_grace: 800s }
+cluster: { nodes: 3, replication: 2, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 800s }
 buggify_sites:
   - "a backup stalls before its checkpoint"
   - "a disk is filled with a few rows at a time"

@@ -2,7 +2,7 @@ name: a restart is not an overload
 about: >-
   Requests wait until the disk of a restarted node is confirmed. That must not close its admission windows, which left half of them failing.
 seed: 10
-cluster: { nodes: 3, replication: 1, partitions: 64, durability: always, metadata: true }
+cluster: { nodes: 3, replication: 1, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 20ms, p99: 60ms }, survival: random }
 workload:

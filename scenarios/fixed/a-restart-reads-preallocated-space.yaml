@@ -3,7 +3,7 @@ about: >-
   A node restarts on a slow disk. Its metadata log is short, and must have little preallocated space to read.
 seed: 5702290
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 100us, p99: 1ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 500us, p99: 2.5ms }, survival: nothing }

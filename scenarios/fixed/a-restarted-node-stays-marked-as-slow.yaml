@@ -4,7 +4,7 @@ about: >-
   saturated. With other seeds, hedged reads and the new proposer's first reads of its keys kept them so.
 seed: 3000615
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 100us, p99: 500us }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 80us, p99: 4ms }, survival: random }

@@ -3,7 +3,7 @@ about: >-
   One short read at startup failed the loading of the stored hints, and the node kept no hint until its next restart. The load is now retried.
 seed: 11400186
 generated: true
-cluster: { nodes: 2, replication: 2, partitions: 2, durability: none, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 2, replication: 2, partitions: 2, durability: none, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "Raft appends in flight"
   - "a backup stalls before its checkpoint"

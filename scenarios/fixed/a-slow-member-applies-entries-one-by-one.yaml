@@ -3,7 +3,7 @@ about: >-
   Buggify made each metadata entry cost a slow sync, and the run ended while a member was still catching up. The run now waits while it does.
 seed: 11603025
 generated: true
-cluster: { nodes: 5, replication: 2, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 2s, wal_segment_bytes: 65536, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 3, upgrades: [{ at: 644ms, to: 4 }, { at: 4.514s, to: 5 }], gc_grace: 60m, zones: { n1: "eu/a", n2: "us/b", n3: "eu/b", n4: "eu/b", n5: "eu/a" } }
+cluster: { nodes: 5, replication: 2, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 2s, wal_segment_bytes: 65536, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 60m, zones: { n1: "eu/a", n2: "us/b", n3: "eu/b", n4: "eu/b", n5: "eu/a" } }
 buggify_sites:
   - "Raft appends in flight"
   - "a flush makes several small tables"

@@ -3,7 +3,7 @@ about: >-
   After a scan that met a stalled disk, the agenda paused twenty times as long, and expiries and abandoned transactions waited. The pause now has a limit.
 seed: 11603184
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 8192, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 1, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 8192, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "a backup without a hold stalls"
   - "a commit takes one write though more may wait"

@@ -3,7 +3,7 @@ about: >-
   On a slow network, no page could read 128 shards twice and pass the barrier within its timeout. The barrier now begins after the first round.
 seed: 11601329
 generated: true
-cluster: { nodes: 5, replication: 2, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 3, upgrades: [{ at: 6.377s, to: 5 }], gc_grace: 4s }
+cluster: { nodes: 5, replication: 2, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 4s }
 buggify_sites:
   - "a commit takes one write though more may wait"
   - "a commit waits between its append and its sync"

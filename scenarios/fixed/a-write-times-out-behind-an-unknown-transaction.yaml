@@ -3,7 +3,7 @@ about: >-
   A write that had waited for other transactions all its time blamed a replica, which had no time left to answer.
 seed: 11600651
 generated: true
-cluster: { nodes: 2, replication: 2, partitions: 2, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 16384, memory_bytes: 65536, compaction: mixed, metadata: true, buggify: false, gc_grace: 2s }
+cluster: { nodes: 2, replication: 2, partitions: 2, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 16384, memory_bytes: 65536, compaction: mixed, buggify: false, gc_grace: 2s }
 models: [documents]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 500us, p99: 25ms }, loss: 0%, duplicate: 0% }

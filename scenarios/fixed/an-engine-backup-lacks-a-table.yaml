@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 921805
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, metadata: false, buggify: true, gc_grace: 800s }
+cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 800s }
 buggify_sites:
   - "Raft appends in flight"
   - "a commit takes one write though more may wait"

@@ -4,7 +4,7 @@ about: >-
   They now go on.
 seed: 12304712
 generated: true
-cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 models: [transactions]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: 500us, loss: 0%, duplicate: 0% }

@@ -3,7 +3,7 @@ about: >-
   A ballot directly above its row had one version for an expiry and a write, so a feed showed a version twice. Such a ballot is now replaced by a higher one.
 seed: 11400671
 generated: true
-cluster: { nodes: 4, replication: 2, partitions: 8, durability: none, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 4, replication: 2, partitions: 8, durability: none, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "Raft appends in flight"
   - "a backup stalls before its checkpoint"

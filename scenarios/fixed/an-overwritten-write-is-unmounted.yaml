@@ -3,7 +3,7 @@ about: >-
   A delete replaces a value just before its only disk is unmounted. The tombstone returns, so nothing is lost.
 seed: 10611551
 generated: true
-cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 400ms }
+cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 400ms }
 operator: { backups: false, foreign_node: false, accepts_loss: true, reopens: true }
 network: { latency: { median: 1ms, p99: 50ms }, loss: 0%, duplicate: 0.1% }
 disk: { latency: { median: 500us, p99: 2.5ms }, survival: random }

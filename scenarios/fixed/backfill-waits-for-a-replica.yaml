@@ -3,7 +3,7 @@ about: >-
   A scan of the backfill holds the replies that it has until its timeout. That is no leak of received frames.
 seed: 3
 generated: true
-cluster: { nodes: 3, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 60m }
+cluster: { nodes: 3, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 60m }
 buggify_sites: []
 operator: { backups: false, foreign_node: false, accepts_loss: false, chores: false }
 network: { latency: 100us, loss: 0%, duplicate: 0% }

@@ -3,7 +3,7 @@ about: >-
   A node joins on saturated processors, so even the first writes are slow. Admission must not allow for group commits.
 seed: 9109312
 generated: true
-cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 models: [documents]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 52.531ms }
 network: { latency: { median: 100us, p99: 500us }, loss: 0%, duplicate: 0.1% }

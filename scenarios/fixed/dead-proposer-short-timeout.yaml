@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 3161
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: interval 200ms, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: interval 200ms, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "Raft appends in flight"
   - "a backup without a hold stalls"

@@ -4,7 +4,7 @@ about: >-
   operator runs commands at random nodes, and then follows the runbooks. No node may serve a second cluster,
   and no write may be lost unless every disk that held it was damaged and a command said so.
 seed: 155
-cluster: { nodes: 5, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false }
+cluster: { nodes: 5, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false }
 operator: { backups: false, foreign_node: false, accepts_loss: false, disasters: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 80us, p99: 2ms }, survival: random }

@@ -2,7 +2,7 @@ name: disks become slow under a steady load of hot keys
 about: >-
   Syncs go from 0.5 ms to 40 ms, and stay so. Group commits can carry the load, so that is no overload.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, timeout: 1s, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, timeout: 1s }
 network: { latency: { median: 500us, p99: 1ms } }
 disk: { latency: { median: 500us, p99: 700us } }
 workload:

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 4000861
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: interval 10ms, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 800s }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: interval 10ms, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 800s }
 buggify_sites:
   - "a disk is filled with a few rows at a time"
   - "a flush waits before the manifest names its tables"

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 3000279
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800s, zones: { n2: "us/b", n3: "us/a" } }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800s, zones: { n2: "us/b", n3: "us/a" } }
 buggify_sites:
   - "a flush waits before the manifest names its tables"
   - "a node does its own part late"

@@ -3,7 +3,7 @@ about: >-
   A compaction that ran out of space was not picked again, so no later success cleared the report.
 seed: 308828
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, metadata: false, buggify: true, gc_grace: 400s }
+cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 400s }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a commit takes one write though more may wait"

@@ -9,7 +9,7 @@ about: >-
   No deleted value may return. Cassandra purges tombstones after ten days whether or not every replica has
   them, and warns of the consequences.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 16, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 5, replication: 3, partitions: 16, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0%, duplicate: 1% }
 disk: { latency: { median: 80us, p99: 2ms }, survival: random }
 workload:

@@ -3,7 +3,7 @@ about: >
   n2 returns from an isolation, and tells n1 that the other nodes are down. n1 has restarted meanwhile, so it does not know that n2 was
   away. It must go on sending requests to the nodes that it has just heard from.
 seed: 33
-cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 8 }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 10, duration: 20s, rate: 100/s, target: registers, keys: { count: 200, distribution: uniform }, mix: { read: 50, write: 50 } }
 faults:

@@ -8,7 +8,7 @@ about: >-
   disk damage and clocks.
 seed: 5025
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, joins_at: 724.659ms }
 network: { latency: { median: 100us, p99: 1ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 80us, p99: 400us }, survival: random }

@@ -4,7 +4,7 @@ about: >-
   took a congested proposer for stuck, so that two nodes proposed and published.
 seed: 13
 generated: true
-cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, feed: true }
 network: { latency: { median: 100us, p99: 500us }, loss: 0%, duplicate: 5% }
 disk: { latency: { median: 500us, p99: 2.5ms }, survival: random }

@@ -4,7 +4,7 @@ about: >-
   up, the node must finish the drop and build the index again.
 seed: 51319
 generated: true
-cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms }
+cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800ms }
 buggify_sites:
   - "a flush waits before it removes the log"
   - "a node does its own part late"

@@ -8,7 +8,7 @@ about: >-
   disk damage and clocks.
 seed: 2001094
 generated: true
-cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "a backup without a hold stalls"
   - "a commit waits between its append and its sync"

@@ -4,7 +4,7 @@ about: >-
   leader from aborting the step.
 seed: 305784
 generated: true
-cluster: { nodes: 4, replication: 1, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 4, replication: 1, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 models: [keys]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: 1ms, loss: 0.1%, duplicate: 1% }

@@ -4,7 +4,7 @@ about: >-
   healed.
 seed: 60
 generated: true
-cluster: { nodes: 3, replication: 2, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 400s }
+cluster: { nodes: 3, replication: 2, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 400s }
 models: [documents]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 100us, p99: 1ms }, loss: 0%, duplicate: 0% }

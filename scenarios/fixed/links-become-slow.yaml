@@ -2,7 +2,7 @@ name: links become slow under a steady load
 about: >-
   All links go from 1 ms to 50 ms, and stay so. That is distance, not overload.
 seed: 1
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, timeout: 1s, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, timeout: 1s }
 network: { latency: { median: 500us, p99: 1ms } }
 disk: { latency: 500us }
 workload:

@@ -4,7 +4,7 @@ about: >-
   As with relaxed durability, such a plan expects `lost_final_writes` but not `lost_writes`.
 seed: 12614063
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms }
+cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800ms }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a commit waits between its append and its sync"

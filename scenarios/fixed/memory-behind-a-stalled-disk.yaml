@@ -2,7 +2,7 @@ name: memory stays level behind a stalled disk
 about: >-
   The disk of n3 stalls for 21 seconds. Writes that wait for a read, or for another write of their key, must not pile up.
 seed: 2
-cluster: { nodes: 3, replication: 3, partitions: 16, memory_bytes: 16MiB, memtable_bytes: 4MiB, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 16, memory_bytes: 16MiB, memtable_bytes: 4MiB }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 40

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 2367
 generated: true
-cluster: { nodes: 2, replication: 2, partitions: 2, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 1.6s }
+cluster: { nodes: 2, replication: 2, partitions: 2, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 1.6s }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a node does its own part late"

@@ -3,7 +3,7 @@ about: >-
   A read of the last WAL segment returns bytes from another offset during recovery. They look like a torn write, and
   truncating them would lose acknowledged writes.
 seed: 13
-cluster: { nodes: 1, replication: 1, partitions: 4, metadata: true, memtable_bytes: 16384, buggify: true }
+cluster: { nodes: 1, replication: 1, partitions: 4, memtable_bytes: 16384, buggify: true }
 buggify_sites: ["bytes in a read of the WAL"]
 operator: { backups: false, reopens: true, chores: false }
 workload: { clients: 2, duration: 1s, rate: 100/s, keys: { count: 40, distribution: uniform } }

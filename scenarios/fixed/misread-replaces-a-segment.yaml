@@ -4,7 +4,7 @@ about: >-
   every write in it was lost.
 seed: 20289
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 800s }
+cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 800s }
 buggify_sites:
   - "a flush makes several small tables"
   - "a flush throws its tables away and begins again"

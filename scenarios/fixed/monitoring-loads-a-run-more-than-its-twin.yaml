@@ -3,7 +3,7 @@ about: >-
   Failed `recovery`. The operator read 54 kB of slow requests over a link of 100 kB/s, and far less in the twin.
 seed: 44
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 16384, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 100us, p99: 500us }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 80us, p99: 4ms }, survival: random }

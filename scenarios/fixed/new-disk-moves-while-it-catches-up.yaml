@@ -4,7 +4,7 @@ about: >-
   log. It took the records of its former disk for its own, and waited for ever to be told that it was not a copy.
 seed: 11700
 generated: true
-cluster: { nodes: 7, replication: 2, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 2s, wal_segment_bytes: 8192, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 60m }
+cluster: { nodes: 7, replication: 2, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 2s, wal_segment_bytes: 8192, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 60m }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a flush waits before it removes the log"

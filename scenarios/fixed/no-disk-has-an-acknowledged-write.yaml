@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 930044
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s, zones: { n1: "eu/b" } }
+cluster: { nodes: 1, replication: 1, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s, zones: { n1: "eu/b" } }
 buggify_sites:
   - "Raft appends in flight"
   - "a backup without a hold stalls"

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 60424
 generated: true
-cluster: { nodes: 3, replication: 1, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 60m, zones: { n1: "eu/a", n2: "us/b", n3: "us/b" } }
+cluster: { nodes: 3, replication: 1, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 60m, zones: { n1: "eu/a", n2: "us/b", n3: "us/b" } }
 buggify_sites:
   - "Raft appends in flight"
   - "a flush waits before the manifest names its tables"

@@ -3,7 +3,7 @@ about: >-
   A join after a spike delays the writes of read-modify-writes past the end of the run. They succeed, so goodput has recovered.
 seed: 9705327
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 1.609015s }
 network: { latency: { median: 100us, p99: 5ms }, loss: 0%, duplicate: 5% }
 disk: { latency: { median: 500us, p99: 1ms }, survival: nothing }

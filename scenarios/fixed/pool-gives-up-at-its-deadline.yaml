@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 1000000000001266
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: none, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: none, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 keyspaces: [{ kind: linearizable, replication: 3 }, { kind: document, replication: 3 }]
 models: [keys, counters, transactions]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, access: true }

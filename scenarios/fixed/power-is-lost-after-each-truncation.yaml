@@ -4,7 +4,7 @@ about: >-
   and acknowledges writes that vanish.
 seed: 29
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 8, durability: always, timeout: 1s, metadata: true }
+cluster: { nodes: 1, replication: 1, partitions: 8, durability: always, timeout: 1s }
 models: [keys, counters]
 network: { latency: 100us }
 disk: { latency: { median: 200us, p99: 5ms }, survival: nothing }

@@ -4,7 +4,7 @@ about: >-
   strike, because the checks would not know of it.
 seed: 1
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 64, durability: none, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 1, replication: 1, partitions: 64, durability: none, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false }
 network: { latency: 1ms, loss: 0%, duplicate: 0% }
 disk: { latency: 80us, survival: nothing }

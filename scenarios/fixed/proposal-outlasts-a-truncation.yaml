@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 1000000000000168
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 800s, zones: { n1: "eu/b", n2: "us/a", n3: "eu/b" } }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 800s, zones: { n1: "eu/b", n2: "us/a", n3: "eu/b" } }
 buggify_sites:
   - "Raft appends in flight"
   - "a clock jump is believed after a few seconds"

@@ -3,7 +3,7 @@ about: >-
   Reads of ranges of wide rows fill the links in a spike. They must be refused early, although reads of single rows are quick.
 seed: 11106117
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1048576, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, joins_at: 244.003ms }
 network: { latency: { median: 100us, p99: 5ms }, loss: 0%, duplicate: 0.1% }
 disk: { latency: { median: 80us, p99: 800us }, survival: random }

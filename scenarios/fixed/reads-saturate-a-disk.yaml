@@ -4,7 +4,7 @@ about: >-
   Such a write is now repeated, and a range reads two partitions at a time.
 seed: 12503727
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 100us, p99: 200us }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 80us, p99: 400us }, survival: everything }

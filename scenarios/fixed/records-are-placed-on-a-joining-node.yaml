@@ -3,7 +3,7 @@ about: >-
   With zones, the metadata state machine panicked when it chose a factor for the transaction records while a member owned no partition yet.
 seed: 11602629
 generated: true
-cluster: { nodes: 4, replication: 3, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms, zones: { n1: "us/b", n4: "eu/a" } }
+cluster: { nodes: 4, replication: 3, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800ms, zones: { n1: "us/b", n4: "eu/a" } }
 buggify_sites:
   - "Raft appends in flight"
   - "a backup stalls before its checkpoint"

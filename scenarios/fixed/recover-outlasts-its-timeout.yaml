@@ -3,7 +3,7 @@ about: >-
   On a slow disk, `cluster recover` takes effect after its timeout. It was reported as not applied.
 seed: 406065
 generated: true
-cluster: { nodes: 3, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms, zones: { n1: "eu/a", n2: "us/a", n3: "eu/b" } }
+cluster: { nodes: 3, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800ms, zones: { n1: "eu/a", n2: "us/a", n3: "eu/b" } }
 buggify_sites:
   - "a flush throws its tables away and begins again"
   - "a manifest is replaced early"

@@ -5,7 +5,7 @@ about: >-
   loss soon afterwards loses data that readers have seen and leaves an inconsistent WAL. Here kills and power
   losses alternate in quick succession, on disks with slow syncs.
 seed: 7152
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: false, buggify: false }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0%, duplicate: 0% }
 disk: { latency: { median: 8ms, p99: 50ms }, survival: random }
 workload:

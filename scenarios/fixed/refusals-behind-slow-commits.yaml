@@ -3,7 +3,7 @@ about: >-
   The syncs of n2 take 20 ms, and its WAL segments have 1 KiB, so a write waits for several group commits of 80 ms. That is no overload.
 seed: 16
 generated: true
-cluster: { nodes: 2, replication: 2, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 2, replication: 2, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 models: [keys]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, access: true }
 network: { latency: { median: 500us, p99: 2.5ms }, loss: 0%, duplicate: 0% }

@@ -3,7 +3,7 @@ about: >-
   A node on a slow disk refuses requests for half a second while it shuts down. Its restart explains that.
 seed: 9501310
 generated: true
-cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a migration looks at a few documents at a time"

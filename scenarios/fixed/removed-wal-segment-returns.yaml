@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 2333
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: false, buggify: true, gc_grace: 800ms }
+cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800ms }
 buggify_sites:
   - "a backup without a hold stalls"
   - "a disk is filled with a few rows at a time"

@@ -3,7 +3,7 @@ about: >-
   The recovered memtable exceeds the new budget, so the first write is refused with the documented write stall.
 seed: 600073
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, metadata: false, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "a commit waits between its append and its sync"
   - "a flush throws its tables away and begins again"

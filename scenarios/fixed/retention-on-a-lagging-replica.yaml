@@ -3,7 +3,7 @@ about: >-
   n2 gets the metadata log late, but learns of each epoch from the coordinators. n3 misses some writes. After a family's retention is
   raised, a read from n2 and n3 lacks a cell if n2 still applies the former limits.
 seed: 2
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: false }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: false }
 models: [cells]
 network: { latency: { median: 1ms, p99: 5ms } }
 workload:

@@ -3,7 +3,7 @@ about: >-
   Every retry of a node's start was another log entry with its own sync, and the log grew as fast as it committed. A retry now shares the entry of its first attempt.
 seed: 11702710
 generated: true
-cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 400s }
+cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 400s }
 buggify_sites:
   - "Raft appends in flight"
   - "a backup stalls before its checkpoint"

@@ -3,7 +3,7 @@ about: >-
   A scan of the row may fail, because it reads the next entry too. The final read must then ask for the row alone.
 seed: 402808
 generated: true
-cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms }
+cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 800ms }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a commit takes one write though more may wait"

@@ -3,7 +3,7 @@ about: >-
   Some values have several MiB, and the metadata group rightly refuses them.
 seed: 13502704
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 8192, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s, zones: { n2: "us/a", n3: "us/a" } }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 8192, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s, zones: { n2: "us/a", n3: "us/a" } }
 buggify_sites:
   - "a commit takes one write though more may wait"
   - "a commit waits between its append and its sync"

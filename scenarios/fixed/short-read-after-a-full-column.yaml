@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 903704
 generated: true
-cluster: { nodes: 4, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms }
+cluster: { nodes: 4, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800ms }
 buggify_sites:
   - "a commit waits between its append and its sync"
   - "a flush throws its tables away and begins again"

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 803851
 generated: true
-cluster: { nodes: 3, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms }
+cluster: { nodes: 3, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 800ms }
 buggify_sites:
   - "a flush waits before it removes the log"
   - "a flush waits before the manifest names its tables"

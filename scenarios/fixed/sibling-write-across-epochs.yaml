@@ -3,7 +3,7 @@ about: >-
   Epochs change often, n3 cannot write, and the timeout is short. Some writes restart in a newer epoch and then time out. If their
   consistency reports counted only the last attempt, they would appear to have failed while a quorum could still answer.
 seed: 1
-cluster: { nodes: 5, replication: 3, partitions: 8, timeout: 200ms, metadata: true, buggify: false }
+cluster: { nodes: 5, replication: 3, partitions: 8, timeout: 200ms, buggify: false }
 network: { latency: { median: 30ms, p99: 100ms } }
 workload:
   duration: 10s

@@ -4,7 +4,7 @@ about: >-
   one, and took the timeouts for a failure to recover.
 seed: 11551
 generated: true
-cluster: { nodes: 4, replication: 2, partitions: 8, durability: none, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 60m }
+cluster: { nodes: 4, replication: 2, partitions: 8, durability: none, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 60m }
 buggify_sites:
   - "a commit waits between its append and its sync"
   - "a memtable is switched before it is full"

@@ -4,7 +4,7 @@ about: >-
   without it.
 seed: 61165
 generated: true
-cluster: { nodes: 4, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 4, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites: []
 keyspaces: [{ kind: document, replication: 2 }, { kind: lww, replication: 2 }, { kind: wide, replication: 1 }]
 models: [keys, documents]

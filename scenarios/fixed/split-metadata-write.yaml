@@ -4,7 +4,7 @@ about: >-
   over them.
 seed: 1
 generated: true
-cluster: { nodes: 2, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 2, gc_grace: 60m }
+cluster: { nodes: 2, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 60m }
 buggify_sites:
   - "a replica is asked twice"
   - "bytes in a batch of the metadata store"

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 287
 generated: true
-cluster: { nodes: 2, replication: 2, partitions: 2, durability: none, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800s }
+cluster: { nodes: 2, replication: 2, partitions: 2, durability: none, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800s }
 buggify_sites:
   - "Raft appends in flight"
   - "a commit waits between its append and its sync"

@@ -8,7 +8,7 @@ about: >-
   disk damage and clocks.
 seed: 1000000000100377
 generated: true
-cluster: { nodes: 1, replication: 1, partitions: 1, durability: none, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 800ms }
+cluster: { nodes: 1, replication: 1, partitions: 1, durability: none, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 800ms }
 buggify_sites:
   - "a commit takes one write though more may wait"
   - "a disk is filled with a few rows at a time"

@@ -8,7 +8,7 @@ about: >-
   disk damage and clocks.
 seed: 1000000000100555
 generated: true
-cluster: { nodes: 5, replication: 2, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 5, replication: 2, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "Raft appends in flight"
   - "a commit takes one write though more may wait"

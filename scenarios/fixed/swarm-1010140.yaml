@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 1010140
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: none, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: none, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 keyspaces: [{ kind: linearizable, replication: 3 }, { kind: wide, replication: 3 }]
 models: [keys, documents]
 operator: { backups: true, foreign_node: false, accepts_loss: false, reopens: true, swap_addresses: true }

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 1031452
-cluster: { nodes: 3, replication: 1, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 8192, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 3, replication: 1, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 8192, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 models: [documents, cells]
 operator: { backups: true, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 100us, p99: 500us }, loss: 0%, duplicate: 0% }

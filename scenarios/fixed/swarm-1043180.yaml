@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 1043180
-cluster: { nodes: 4, replication: 3, partitions: 8, durability: interval 1ms, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: interval 1ms, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "a flush waits before the manifest names its tables"
   - "a manifest is replaced early"

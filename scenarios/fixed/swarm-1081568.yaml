@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 1081568
-cluster: { nodes: 3, replication: 3, partitions: 16, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s, zones: { n1: "eu/b", n2: "eu/a", n3: "eu/a" } }
+cluster: { nodes: 3, replication: 3, partitions: 16, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s, zones: { n1: "eu/b", n2: "eu/a", n3: "eu/a" } }
 models: [keys, documents]
 operator: { backups: false, foreign_node: false, accepts_loss: true, reopens: true }
 network: { latency: { median: 20ms, p99: 100ms }, loss: 0%, duplicate: 0.1% }

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 1141074
-cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 models: [keys, documents, cells]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 5ms, p99: 10ms }, loss: 0.1%, duplicate: 0% }

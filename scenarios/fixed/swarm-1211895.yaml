@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 1211895
-cluster: { nodes: 3, replication: 2, partitions: 16, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 3, replication: 2, partitions: 16, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 keyspaces: [{ kind: wide, replication: 1 }, { kind: wide, replication: 1 }, { kind: document, replication: 3 }]
 models: [keys]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, access: true }

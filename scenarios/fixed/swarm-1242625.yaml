@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 1242625
-cluster: { nodes: 5, replication: 3, partitions: 8, durability: none, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 5, replication: 3, partitions: 8, durability: none, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 operator: { backups: false, foreign_node: false, accepts_loss: true, reopens: true }
 network: { latency: { median: 100us, p99: 500us }, loss: 1%, duplicate: 5% }
 disk: { latency: { median: 20us, p99: 1ms }, survival: random }

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 2000000000100680
 generated: true
-cluster: { nodes: 2, replication: 2, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 60m }
+cluster: { nodes: 2, replication: 2, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 60m }
 buggify_sites:
   - "a commit waits between its append and its sync"
   - "a flush throws its tables away and begins again"

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 2000000000100687
 generated: true
-cluster: { nodes: 7, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s, zones: { n1: "us/b", n2: "eu/b", n4: "us/a", n5: "eu/b", n6: "us/a", n7: "us/a" } }
+cluster: { nodes: 7, replication: 1, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s, zones: { n1: "us/b", n2: "eu/b", n4: "us/a", n5: "eu/b", n6: "us/a", n7: "us/a" } }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a node is given a few of its hints at a time"

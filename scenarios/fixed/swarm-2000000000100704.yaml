@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 2000000000100704
 generated: true
-cluster: { nodes: 4, replication: 3, partitions: 4, durability: interval 10ms, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 400s, zones: { n1: "us/a", n2: "us/a", n4: "us/a" } }
+cluster: { nodes: 4, replication: 3, partitions: 4, durability: interval 10ms, max_clock_offset: 500ms, timeout: 100ms, wal_segment_bytes: 65536, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 400s, zones: { n1: "us/a", n2: "us/a", n4: "us/a" } }
 buggify_sites:
   - "Raft appends in flight"
   - "a disk is filled with a few rows at a time"

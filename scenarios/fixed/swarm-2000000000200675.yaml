@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 2000000000200675
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 3, upgrades: [{ at: 2.925s, to: 4 }], gc_grace: 4s, zones: { n1: "us/b", n2: "us/a", n3: "eu/a" } }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 4s, zones: { n1: "us/b", n2: "us/a", n3: "eu/a" } }
 buggify_sites:
   - "Raft appends in flight"
   - "a disk is filled with a few rows at a time"

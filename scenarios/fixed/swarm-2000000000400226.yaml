@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 2000000000400226
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 3, upgrades: [{ at: 4.83s, to: 4 }], gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 4s }
 buggify_sites:
   - "Raft appends in flight"
   - "a backup stalls before its checkpoint"

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 2000000000700063
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 800s, zones: { n1: "eu/b", n2: "eu/a", n3: "eu/a" } }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 800s, zones: { n1: "eu/b", n2: "eu/a", n3: "eu/a" } }
 buggify_sites:
   - "a commit takes one write though more may wait"
   - "a flush throws its tables away and begins again"

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 2000000000700530
 generated: true
-cluster: { nodes: 4, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, metadata: true, buggify: true, gc_grace: 400ms }
+cluster: { nodes: 4, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 100ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 16384, compaction: mixed, buggify: true, gc_grace: 400ms }
 buggify_sites:
   - "a backup stalls before its checkpoint"
   - "a disk is filled with a few rows at a time"

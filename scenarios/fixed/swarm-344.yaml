@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 344
 generated: true
-cluster: { nodes: 5, replication: 3, partitions: 8, durability: interval 1ms, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 5, replication: 3, partitions: 8, durability: interval 1ms, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "a flush throws its tables away and begins again"
   - "an index grows by a few rows at a time"

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 4102486
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 2s }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 2s }
 models: [transactions]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: 100us, loss: 0%, duplicate: 1% }

@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 4102607
 generated: true
-cluster: { nodes: 6, replication: 1, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 16384, memory_bytes: 65536, compaction: mixed, metadata: true, buggify: true, gc_grace: 1000s }
+cluster: { nodes: 6, replication: 1, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 65536, memtable_bytes: 16384, memory_bytes: 65536, compaction: mixed, buggify: true, gc_grace: 1000s }
 buggify_sites:
   - "Raft appends in flight"
   - "a backup stalls before its checkpoint"

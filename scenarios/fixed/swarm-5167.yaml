@@ -4,7 +4,7 @@ about: >-
   disk damage and clocks.
 seed: 5167
 generated: true
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: none, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, version: 3, upgrades: [{ at: 5.754s, to: 4 }], gc_grace: 4s, zones: { n1: "us/a" } }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: none, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, version: 5, gc_grace: 4s, zones: { n1: "us/a" } }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a commit takes one write though more may wait"

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are drawn from the seed; what is expected follows from levels, damage and
   clocks.
 seed: 700661
-cluster: { nodes: 3, replication: 3, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s, zones: { n1: "eu/b", n2: "eu/a", n3: "eu/b" } }
+cluster: { nodes: 3, replication: 3, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s, zones: { n1: "eu/b", n2: "eu/a", n3: "eu/b" } }
 keyspaces: [{ kind: siblings, replication: 1 }]
 operator: { backups: true, foreign_node: false, accepts_loss: false }
 network: { latency: { median: 500us, p99: 1ms }, loss: 0%, duplicate: 0% }

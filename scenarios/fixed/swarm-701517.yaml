@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are drawn from the seed; what is expected follows from levels, damage and
   clocks.
 seed: 701517
-cluster: { nodes: 4, replication: 3, partitions: 8, durability: interval 200ms, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 60m }
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: interval 200ms, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 60m }
 buggify_sites:
   - "a flush throws its tables away and begins again"
   - "a merge waits before the manifest names its tables"

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are drawn from the seed; what is expected follows from levels, damage and
   clocks.
 seed: 702191
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "a commit waits between its append and its sync"
   - "a flush throws its tables away and begins again"

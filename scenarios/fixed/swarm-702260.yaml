@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are drawn from the seed; what is expected follows from levels, damage and
   clocks.
 seed: 702260
-cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s }
+cluster: { nodes: 3, replication: 1, partitions: 4, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "a commit takes one write though more may wait"
   - "a disk is filled with a few rows at a time"

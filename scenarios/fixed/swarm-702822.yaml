@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are drawn from the seed; what is expected follows from levels, damage and
   clocks.
 seed: 702822
-cluster: { nodes: 5, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 67108864, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m, zones: { n1: "eu/b", n2: "eu/a", n4: "eu/a", n5: "us/a" } }
+cluster: { nodes: 5, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 67108864, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m, zones: { n1: "eu/b", n2: "eu/a", n4: "eu/a", n5: "us/a" } }
 keyspaces: [{ kind: document, replication: 3 }]
 operator: { backups: true, foreign_node: false, accepts_loss: false }
 network: { latency: 500us, loss: 0%, duplicate: 1% }

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 810363
-cluster: { nodes: 1, replication: 1, partitions: 64, durability: interval 1ms, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: false, buggify: true, gc_grace: 4s }
+cluster: { nodes: 1, replication: 1, partitions: 64, durability: interval 1ms, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s }
 buggify_sites:
   - "a commit takes one write though more may wait"
   - "a flush throws its tables away and begins again"

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 820040
-cluster: { nodes: 7, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 7, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 keyspaces: [{ kind: lww, replication: 5 }, { kind: lww, replication: 3 }, { kind: lww, replication: 5 }]
 operator: { backups: false, foreign_node: false, accepts_loss: false }
 network: { latency: 500us, loss: 0%, duplicate: 0.1% }

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 822199
-cluster: { nodes: 5, replication: 3, partitions: 16, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s, zones: { n1: "eu/b", n2: "eu/b", n3: "eu/a", n4: "us/a", n5: "eu/a" } }
+cluster: { nodes: 5, replication: 3, partitions: 16, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s, zones: { n1: "eu/b", n2: "eu/b", n3: "eu/a", n4: "us/a", n5: "eu/a" } }
 buggify_sites:
   - "a memtable is switched before it is full"
   - "a migration looks at a few documents at a time"

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 822727
-cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 keyspaces: [{ kind: wide, replication: 1 }]
 operator: { backups: true, foreign_node: false, accepts_loss: false }
 network: { latency: { median: 1ms, p99: 5ms }, loss: 0.1%, duplicate: 0.1% }

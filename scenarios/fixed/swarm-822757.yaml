@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 822757
-cluster: { nodes: 5, replication: 1, partitions: 8, durability: always, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 5, replication: 1, partitions: 8, durability: always, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 keyspaces: [{ kind: lww, replication: 1 }, { kind: document, replication: 3 }]
 operator: { backups: false, foreign_node: false, accepts_loss: true }
 network: { latency: 500us, loss: 0.1%, duplicate: 0% }

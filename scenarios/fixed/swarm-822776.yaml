@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 822776
-cluster: { nodes: 5, replication: 2, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s, zones: { n1: "eu/b", n2: "us/b", n4: "eu/b", n5: "eu/b" } }
+cluster: { nodes: 5, replication: 2, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 1024, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s, zones: { n1: "eu/b", n2: "us/b", n4: "eu/b", n5: "eu/b" } }
 buggify_sites:
   - "a commit takes one write though more may wait"
   - "a disk is filled with a few rows at a time"

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 831407
-cluster: { nodes: 3, replication: 3, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 3, replication: 3, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 8192, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 keyspaces: [{ kind: siblings, replication: 1 }, { kind: lww, replication: 3 }, { kind: linearizable, replication: 3 }]
 operator: { backups: false, foreign_node: false, accepts_loss: true }
 network: { latency: { median: 20ms, p99: 40ms }, loss: 0%, duplicate: 0.1% }

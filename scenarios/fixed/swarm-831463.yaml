@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 831463
-cluster: { nodes: 3, replication: 3, partitions: 4, durability: none, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: false, buggify: false, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 4, durability: none, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 operator: { backups: true, foreign_node: false, accepts_loss: false }
 network: { latency: { median: 1ms, p99: 5ms }, loss: 1%, duplicate: 5% }
 disk: { latency: 1ms, survival: random }

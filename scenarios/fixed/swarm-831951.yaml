@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 831951
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 keyspaces: [{ kind: document, replication: 1 }]
 operator: { backups: false, foreign_node: false, accepts_loss: false }
 network: { latency: { median: 500us, p99: 25ms }, loss: 0%, duplicate: 0% }

@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 832504
-cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s, zones: { n1: "us/b" } }
+cluster: { nodes: 1, replication: 1, partitions: 1, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s, zones: { n1: "us/b" } }
 operator: { backups: false, foreign_node: false, accepts_loss: true }
 network: { latency: 1ms, loss: 0%, duplicate: 5% }
 disk: { latency: { median: 80us, p99: 400us }, survival: random, nodes: [{ node: n1, latency: { median: 5ms, p99: 25ms } }] }

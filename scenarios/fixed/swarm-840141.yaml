@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 840141
-cluster: { nodes: 6, replication: 4, partitions: 8, durability: interval 200ms, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s, zones: { n1: "eu/a", n2: "eu/b", n3: "eu/c", n4: "us/a", n5: "us/b", n6: "us/c" } }
+cluster: { nodes: 6, replication: 4, partitions: 8, durability: interval 200ms, max_clock_offset: 100ms, timeout: 500ms, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s, zones: { n1: "eu/a", n2: "eu/b", n3: "eu/c", n4: "us/a", n5: "us/b", n6: "us/c" } }
 keyspaces: [{ kind: linearizable, replication: 3 }]
 operator: { backups: true, foreign_node: false, accepts_loss: false }
 network: { latency: { median: 1ms, p99: 5ms }, loss: 0%, duplicate: 0% }

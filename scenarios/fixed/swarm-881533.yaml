@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 881533
-cluster: { nodes: 3, replication: 3, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 67108864, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s, zones: { n1: "eu/a", n2: "eu/a", n3: "eu/b" } }
+cluster: { nodes: 3, replication: 3, partitions: 128, durability: always, max_clock_offset: 500ms, timeout: 200ms, wal_segment_bytes: 67108864, memtable_bytes: 8192, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s, zones: { n1: "eu/a", n2: "eu/a", n3: "eu/b" } }
 keyspaces: [{ kind: lww, replication: 1 }, { kind: wide, replication: 3 }]
 models: [keys, documents, cells]
 operator: { backups: false, foreign_node: false, accepts_loss: true }

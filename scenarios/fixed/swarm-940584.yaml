@@ -3,7 +3,7 @@ about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
   disk damage and clocks.
 seed: 940584
-cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 67108864, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 4s, zones: { n1: "eu/b", n2: "us/a", n3: "us/b", n4: "us/a", n5: "eu/a" } }
+cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, max_clock_offset: 100ms, timeout: 200ms, wal_segment_bytes: 67108864, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 4s, zones: { n1: "eu/b", n2: "us/a", n3: "us/b", n4: "us/a", n5: "eu/a" } }
 buggify_sites:
   - "a flush makes several small tables"
   - "a flush throws its tables away and begins again"

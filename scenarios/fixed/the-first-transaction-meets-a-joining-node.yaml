@@ -3,7 +3,7 @@ about: >-
   The first transaction was refused as invalid while a third member owned no partition yet, because its records wanted three replicas. They now start with fewer.
 seed: 11508473
 generated: true
-cluster: { nodes: 2, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: true, gc_grace: 60m, zones: { n1: "eu/a" } }
+cluster: { nodes: 2, replication: 2, partitions: 4, durability: always, max_clock_offset: 100ms, timeout: 1s, wal_segment_bytes: 65536, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: true, gc_grace: 60m, zones: { n1: "eu/a" } }
 buggify_sites:
   - "a clock jump is believed after a few seconds"
   - "a commit takes one write though more may wait"

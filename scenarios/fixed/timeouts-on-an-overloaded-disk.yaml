@@ -3,7 +3,7 @@ about: >-
   A slow disk with tiny WAL segments stores 12 writes a second, and sheds the rest. With large segments nothing is shed.
 seed: 306838
 generated: true
-cluster: { nodes: 4, replication: 2, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s, zones: { n1: "us/a", n2: "us/a", n3: "eu/a", n4: "us/b" } }
+cluster: { nodes: 4, replication: 2, partitions: 64, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 65536, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s, zones: { n1: "us/a", n2: "us/a", n3: "eu/a", n4: "us/b" } }
 models: [documents, cells]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
 network: { latency: { median: 100us, p99: 500us }, loss: 0%, duplicate: 5% }

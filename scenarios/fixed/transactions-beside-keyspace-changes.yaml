@@ -1,7 +1,7 @@
 name: transactions beside changes of their keyspaces
 about: Transactions stall while unique indexes, feeds and migrations come and go.
 seed: 51
-cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true }
 buggify_sites: ["a transaction stalls before one of its intents", "a migration looks at a few documents at a time"]
 operator: { backups: false }
 models: [transactions]

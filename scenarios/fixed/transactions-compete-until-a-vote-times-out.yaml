@@ -3,7 +3,7 @@ about: >-
   Five transactions compete for the same keys. The deadline of one falls in a vote, but its replicas are not to blame.
 seed: 10803096
 generated: true
-cluster: { nodes: 5, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 60m }
+cluster: { nodes: 5, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 1024, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 60m }
 keyspaces: [{ kind: wide, replication: 1 }, { kind: document, replication: 1 }, { kind: siblings, replication: 5 }]
 models: [keys, documents, cells, transactions]
 operator: { backups: true, foreign_node: false, accepts_loss: false, reopens: true }

@@ -3,7 +3,7 @@ about: >-
   With interval durability, each vote asks for a sync. On a slow disk they must share one, or a write at level `all` times out.
 seed: 10402575
 generated: true
-cluster: { nodes: 5, replication: 3, partitions: 8, durability: interval 200ms, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+cluster: { nodes: 5, replication: 3, partitions: 8, durability: interval 200ms, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 1048576, memory_bytes: 262144, compaction: mixed, buggify: false, gc_grace: 4s }
 models: [transactions]
 operator: { backups: false, foreign_node: false, accepts_loss: true, reopens: true, access: true }
 network: { latency: { median: 1ms, p99: 5ms }, loss: 0%, duplicate: 0.1% }

@@ -3,7 +3,7 @@ about: >-
   Forwarded writes do not reach n2, which still answers probes, as when one TCP connection backs off after a pause.
   Only the first write moved on to another proposer, and the others timed out.
 seed: 1
-cluster: { nodes: 3, replication: 3, metadata: true, timeout: 5s }
+cluster: { nodes: 3, replication: 3, timeout: 5s }
 workload:
   target: registers
   clients: 12

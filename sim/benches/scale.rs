@@ -62,7 +62,7 @@ impl Cluster {
         let (machine, serving) = (self.simulator.node(node, NodeSettings::default()), self.serving.clone());
         drop(machine.start(move |world| async move {
             let started = match is_founder {
-                true => Node::start_by_file(world, config).await.unwrap(),
+                true => Node::start_as_configured(world, config, None).await.unwrap(),
                 false => Node::start_in_group(world, config, None).await.unwrap(),
             };
             serving.lock().unwrap().insert(node, started.clone());
@@ -83,7 +83,7 @@ impl Cluster {
     /// Waits until every running node has a placement that is at rest and satisfies `holds`.
     async fn until(&self, holds: impl Fn(&Placement) -> bool) {
         let is_there = |node: &Node<NodeWorld>| {
-            let placement = node.group().unwrap().placement();
+            let placement = node.group().placement();
             placement.epoch() > 0 && !placement.is_moving() && holds(&placement)
         };
         let are_there =

@@ -24,7 +24,7 @@ const SEEDS_DRAWN: u64 = 6;
 const SCENARIO: &str = "
 name: everything legal happens
 about: Small memtables and a restart now and then, so that a short run comes by every site.
-cluster: { nodes: 3, memtable_bytes: 4096, metadata: true, buggify: true }
+cluster: { nodes: 3, memtable_bytes: 4096, buggify: true }
 network: { latency: { median: 1ms, p99: 5ms }, loss: 1% }
 workload: { clients: 8, duration: 4s, rate: 300/s, value_bytes: 50..300, keys: { count: 32 } }
 faults: [{ every: 500ms..1s, until: 3s, crash: { node: any, power: lost, down: 50ms..200ms } }]

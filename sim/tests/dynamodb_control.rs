@@ -43,7 +43,7 @@ impl Client {
 
     fn start_with(plan: &str, search: SearchOptions, accepted: &str) -> Self {
         let text = "name: one\nabout: One node.\n\
-            cluster: { nodes: 1, replication: 1, partitions: 4, metadata: true }\nexpect: { converged: true }";
+            cluster: { nodes: 1, replication: 1, partitions: 4 }\nexpect: { converged: true }";
         let settings = Settings {
             scenario: Scenario::parse("one", text).unwrap(),
             plan: plan.parse().unwrap(),

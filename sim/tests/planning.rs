@@ -216,7 +216,7 @@ fn a_cluster_that_cannot_be_read_is_named_in_words() {
 fn scenarios_take_the_spellings_of_the_other_readers() {
     let parse = |workload: &str, link: &str| {
         let text = format!(
-            "name: a\nabout: b\ncluster: {{ metadata: true }}\nmachines: {{ link: {link} }}\nworkload: {{ {workload} }}\nexpect: {{ converged: true }}"
+            "name: a\nabout: b\nmachines: {{ link: {link} }}\nworkload: {{ {workload} }}\nexpect: {{ converged: true }}"
         );
         Scenario::parse("x.yaml", &text).unwrap()
     };

@@ -48,21 +48,6 @@ fn the_first_command_gives_the_trace_that_is_shown() {
     assert_eq!(trace, shown, "README.md is out of date: paste the current output of `{command}`");
 }
 
-/// `stormglass serve` never starts a fixed ring, so such a scenario proves nothing about a guarantee.
-#[test]
-fn the_manual_cites_scenarios_with_a_metadata_group_and_a_fixed_ring_is_deliberate() {
-    let cited = page("README.md") + &page("cluster/docs/guarantees.md");
-    let mut fixed_rings = 0;
-    for entry in scenarios::LIBRARY {
-        if !Scenario::parse(entry.name, entry.text).unwrap().cluster.metadata {
-            assert!(entry.text.contains("metadata: false"), "{}: add `metadata: true` to `cluster`", entry.name);
-            assert!(!cited.contains(entry.name), "{} is cited, but has a fixed ring", entry.name);
-            fixed_rings += 1;
-        }
-    }
-    assert!(fixed_rings > 0, "no scenario tests `Node::start`");
-}
-
 #[test]
 fn no_link_is_broken() {
     let mut dead = Vec::new();

@@ -34,8 +34,10 @@ pub(crate) async fn back_up_if_due(
     connect: &Connect,
     interval: Duration,
 ) -> Result<(), Error> {
-    let Some(group) = node.group().filter(|_| node.is_leader()) else { return Ok(()) };
-    let cluster = group.view().status.cluster;
+    if !node.is_leader() {
+        return Ok(());
+    }
+    let cluster = node.group().view().status.cluster;
     let newest = folder::list(node, cluster).await?.iter().rev().find_map(|backup| backup.state.created_micros());
     if !is_due(newest, node.world().clock().wall().micros, interval) {
         return Ok(());

@@ -125,7 +125,7 @@ impl Service {
     }
 
     async fn keep_storing(&self) {
-        let Some(group) = self.node.group() else { return };
+        let group = self.node.group();
         let mut cache = Cache::default();
         while self.policy.keep.is_some() || self.policy.store.is_some() {
             let view = group.view();

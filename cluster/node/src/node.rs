@@ -84,13 +84,6 @@ impl Parts {
 }
 
 impl<W: ClusterWorld> Node<W> {
-    /// Opens a node with static membership whose members never lose a disk, as in the simulator. The node handles no requests until
-    /// [`Node::serve`] is called.
-    pub async fn start(world: W, config: NodeConfig) -> Result<Self, StartError> {
-        let parts = Parts::start_fixed(AnyClusterWorld::new(world.clone()), config).await?;
-        Ok(Self::of(world, parts))
-    }
-
     /// Opens a node that gets its cluster state from the metadata group: from its disk, from `founding` if the disk has none, or from the
     /// cluster that adds it. A node that has lost its disk must not bootstrap again.
     pub async fn start_in_group(world: W, config: NodeConfig, founding: Option<&Founding>) -> Result<Self, StartError> {
@@ -98,7 +91,8 @@ impl<W: ClusterWorld> Node<W> {
         Ok(Self::of(world, parts))
     }
 
-    /// Opens a node as `stormglass serve` does. With a `cluster` id, it never bootstraps and belongs to no other cluster.
+    /// Opens a node as `stormglass serve` does. With a `cluster` id, it never bootstraps and belongs to no other cluster. A node
+    /// handles no requests until [`Node::serve`] is called.
     pub async fn start_as_configured(world: W, config: NodeConfig, cluster: Option<u64>) -> Result<Self, StartError> {
         let pinned = cluster.unwrap_or(0);
         let erased = AnyClusterWorld::new(world.clone());
@@ -110,22 +104,7 @@ impl<W: ClusterWorld> Node<W> {
         Ok(Self::of(world, starting.await?))
     }
 
-    /// Opens a node whose configuration lists the members. They bootstrap the cluster together once; after that the metadata group controls
-    /// membership.
-    pub async fn start_by_file(world: W, config: NodeConfig) -> Result<Self, StartError> {
-        Self::start_in_zones(world, config, BTreeMap::new()).await
-    }
-
-    /// Like `start_by_file`, with the zone of each node at bootstrap. `eu/a` is zone a of data centre eu.
-    pub async fn start_in_zones(
-        world: W,
-        config: NodeConfig,
-        zones: BTreeMap<NodeId, String>,
-    ) -> Result<Self, StartError> {
-        Self::start_at_version(world, config, zones, CLUSTER_VERSION).await
-    }
-
-    /// Like `start_in_zones`, but a new cluster begins at an older cluster version, as if older builds had bootstrapped it.
+    /// Opens a node whose configuration lists the members. A new cluster begins with these zones, and at most at this cluster version.
     #[doc(hidden)]
     pub async fn start_at_version(
         world: W,
@@ -159,14 +138,12 @@ impl<W: ClusterWorld> Node<W> {
     /// Declares that the other nodes can reach this node at its address in the configuration, as with `advertise` in
     /// [`ServeConfig`](crate::config::ServeConfig). That address then replaces the one in the metadata. Call before [`Node::serve`].
     pub fn advertise(&self) {
-        self.context().group.as_ref().into_iter().for_each(Group::advertise);
+        self.context().group.advertise();
     }
 
     /// Makes the node refuse to bootstrap a cluster that has none of these nodes, unless the set is empty. Call before [`Node::serve`].
     pub fn set_initial_members(&self, nodes: BTreeSet<NodeId>) {
-        if let Some(group) = self.context().group.as_ref() {
-            group.set_initial_members(nodes);
-        }
+        self.context().group.set_initial_members(nodes);
     }
 
     /// Sets the tombstone GC grace period (default: one hour). Requests may take at most a quarter of it. It must be the same on all nodes.
@@ -212,9 +189,7 @@ impl<W: ClusterWorld> Node<W> {
         while admission.in_progress() > 0 && context.world.clock().now() < deadline {
             context.sleep(DRAIN_POLL).await;
         }
-        if let Some(group) = &context.group {
-            hand_over_marks(context, group).await;
-        }
+        hand_over_marks(context, &context.group).await;
         admission.in_progress()
     }
 
@@ -243,10 +218,7 @@ impl<W: ClusterWorld> Node<W> {
     /// Makes all writes durable and closes the engines, so that the next start needs no recovery.
     pub async fn close(&self) -> Result<(), engine::Error> {
         // Close both, even if the first fails.
-        let closed = match self.context().group.as_ref() {
-            Some(group) => group.close().await,
-            None => Ok(()),
-        };
+        let closed = self.context().group.close().await;
         self.context().coordinator().replica().db().close().await.and(closed)
     }
 }

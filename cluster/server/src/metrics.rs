@@ -211,11 +211,7 @@ fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
             "Partitions that this node cannot write at their keyspace's level, summed over all keyspaces.",
             one(vitals.partitions_without_quorum as f64),
         ),
-        gauge(
-            "metadata_has_leader",
-            "1 if this node knows a metadata Raft leader.",
-            vitals.has_metadata_leader.map(flag).unwrap_or_default(),
-        ),
+        gauge("metadata_has_leader", "1 if this node knows a metadata Raft leader.", flag(vitals.has_metadata_leader)),
         gauge(
             "engine_accepts_writes",
             "1 if the storage engine accepts writes; 0 if its disk is full, hung or has failed.",

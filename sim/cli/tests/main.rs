@@ -16,7 +16,7 @@ use serde_json::Value;
 use stormglass_runner::run::application::{Application, register};
 
 const SCENARIO: &str = "name: defect\nabout: A workload with a defect.\ngenerated: true\nmodels: [tables]\n\
-    cluster: { nodes: 1, replication: 1, metadata: true }\nworkload: { duration: 200ms, rate: 100/s, clients: 1, keys: { count: 2 } }\n\
+    cluster: { nodes: 1, replication: 1 }\nworkload: { duration: 200ms, rate: 100/s, clients: 1, keys: { count: 2 } }\n\
     expect: { lost_writes: 0 }\nat_least: { read: 0, write: 0 }\n";
 
 fn main() -> ExitCode {

@@ -21,7 +21,6 @@ faults: [{ at: 1s, wipe: { node: n1, down: 10ms } }]";
 
 /// The settings of a link are no fault, so this one never heals.
 const DEAD_LINK: &str = "
-cluster: { metadata: false }
 network: { links: [{ from: [n1, n2], to: [n3], loss: 100% }] }
 workload: { duration: 5s, keys: { count: 2 } }";
 
@@ -120,7 +119,7 @@ fn a_cluster_that_never_serves_again_has_not_recovered() {
 
 #[test]
 fn a_declined_compare_and_set_is_available_in_every_table() {
-    let lines = "cluster: { metadata: true }\nworkload: { duration: 1s, rate: 200/s, target: registers, keys: { count: 1 } }\nexpect: { availability: '>= 100%' }";
+    let lines = "workload: { duration: 1s, rate: 200/s, target: registers, keys: { count: 1 } }\nexpect: { availability: '>= 100%' }";
     let run = scenario(lines).run(1);
     assert!(run.history.operations.iter().any(|operation| !operation.outcome.is_ok()));
     assert_eq!(run.facts.verdict, Verdict::Holds);

@@ -45,7 +45,7 @@ fn only_expired_values_are_purged() {
     let main = async |world: NodeWorld| {
         let text = "node: n1\ndata: /data\nreplication: 1\npartitions: 2\nnodes: { n1: \"n1:7101\" }\n";
         let (config, clock) = (NodeConfig::parse(Path::new("/n1.yaml"), text).expect("valid"), world.clock().clone());
-        let node = Node::start_by_file(world, config).await.expect("the disk is empty");
+        let node = Node::start_as_configured(world, config, None).await.expect("the disk is empty");
         node.keep_deletions_for(Duration::from_secs(8));
         let work = async {
             clock.sleep_until(clock.now() + TIMEOUT).await;

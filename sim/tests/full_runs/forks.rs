@@ -21,7 +21,7 @@ fn run(faults: &[&str], expect: &str, compacts: bool, seed: u64) -> Vec<Expectat
         ""
     };
     let text = format!(
-        "name: a\nabout: b\ncluster: {{ nodes: 3, replication: 3, partitions: 8, metadata: true, buggify: {compacts} }}\n{sites}\n\
+        "name: a\nabout: b\ncluster: {{ nodes: 3, replication: 3, partitions: 8, buggify: {compacts} }}\n{sites}\n\
          network: {{ latency: {{ median: 1ms, p99: 5ms }} }}\n\
          workload: {{ clients: 10, duration: 22s, rate: 100/s, target: registers,\n\
            keys: {{ count: 200, distribution: uniform }}, mix: {{ read: 50, write: 50 }} }}\n\

@@ -7,7 +7,7 @@ fn a_wipe_excuses_writes_only_where_it_takes_their_last_copy() {
     for target in ["rows", "carts", "cells", "registers", "documents"] {
         for (replication, expected) in [(3, "0 lost, 0 excused"), (1, "excused (fault: ")] {
             let text = format!(
-                "name: a\nabout: b\ncluster: {{ replication: {replication}, partitions: 8, metadata: true }}\n\
+                "name: a\nabout: b\ncluster: {{ replication: {replication}, partitions: 8 }}\n\
                  workload: {{ target: {target}, duration: 3s, rate: 100/s }}\n\
                  faults: [{{ at: 2s, wipe: {{ node: n2, down: 100ms }} }}]\nexpect: {{ converged: true }}\n"
             );

@@ -137,7 +137,7 @@ fn counter(lines: &str, name: &str) -> u64 {
 #[test]
 fn only_a_node_that_is_slower_than_the_others_loses_its_roles() {
     let found = |fault| {
-        let lines = "cluster: { metadata: true }\nworkload: { duration: 8s, rate: 20/s, target: registers }";
+        let lines = "workload: { duration: 8s, rate: 20/s, target: registers }";
         counter(&format!("{lines}\nfaults: [{{ at: 1s, {fault} }}]"), "slow nodes found")
     };
     assert_eq!(found("network: { latency: 120ms }"), 0);
@@ -147,7 +147,7 @@ fn only_a_node_that_is_slower_than_the_others_loses_its_roles() {
 #[test]
 fn a_value_is_not_resent_while_it_crosses_a_slow_link() {
     let lines = "
-cluster: { metadata: true, timeout: 20s }
+cluster: { timeout: 20s }
 machines: { link: 100kB/s }
 workload: { duration: 10s, rate: 1/s, timeout: 30s, target: registers, mix: { write: 100 }, value_bytes: 50kB }";
     assert_ne!(counter(lines, "inquiries"), 0);

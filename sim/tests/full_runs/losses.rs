@@ -74,7 +74,7 @@ fn a_write_that_is_still_in_a_message_is_not_lost() {
     // n3 coordinates, and only the disk of n1 has the write when it is wiped.
     let lost = |fault| {
         let lines = format!(
-            "cluster: {{ metadata: false }}\nfaults:\n\
+            "faults:\n\
              - {{ at: 500ms, for: 1s, read_only_disk: {{ node: n3 }} }}\n\
              - {{ at: 500ms, for: 1s, {fault}: {{ from: [n3], to: [n2] }} }}\n\
              - {{ at: 1200ms, wipe: {{ node: n1, down: 10ms }} }}"
@@ -106,7 +106,7 @@ fn a_lost_disk_loses_writes_of_every_kind_of_keyspace_unless_they_are_replicated
     for target in ["rows", "carts", "cells", "registers", "documents"] {
         for (replication, expected) in [(3, Held::Yes), (1, Held::No)] {
             let lines = format!(
-                "cluster: {{ replication: {replication}, partitions: 8, metadata: true }}\noperator: {{ accepts_loss: true }}\n\
+                "cluster: {{ replication: {replication}, partitions: 8 }}\noperator: {{ accepts_loss: true }}\n\
                  workload: {{ target: {target}, duration: 6s }}\n\
                  faults: [{{ at: 1s, wipe: {{ node: n2, down: 100ms }} }}]\n{EXPECT}"
             );
@@ -120,7 +120,7 @@ fn an_undone_delete_of_a_set_is_lost_even_if_it_is_repeated() {
     let again = "{ at: 2200ms, client: c0, kind: delete, key: k0 }";
     for (target, later) in [("carts", ""), ("carts", again), ("cells", ""), ("cells", again)] {
         let lines = format!(
-            "cluster: {{ nodes: 1, metadata: true }}\nworkload: {{ target: {target}, duration: 3s, operations: [\
+            "cluster: {{ nodes: 1 }}\nworkload: {{ target: {target}, duration: 3s, operations: [\
              {{ at: 0s, client: c0, kind: write, key: k0 }}, {{ at: 400ms, client: c0, kind: delete, key: k0 }}, {later}] }}\n\
              faults: [{{ at: 500ms, restore_backup: {{ node: n1, taken: 300ms, down: 10ms }} }}]\n{EXPECT}"
         );
@@ -130,7 +130,8 @@ fn an_undone_delete_of_a_set_is_lost_even_if_it_is_repeated() {
 
 #[test]
 fn a_write_that_a_node_with_a_corrupt_disk_may_still_serve_is_in_doubt() {
-    let lines = "cluster: { nodes: 1, metadata: false }\nworkload: { duration: 2s }\nfaults: [{ at: 1s, bit_rot: { node: n1, file: current } }]";
+    let lines =
+        "cluster: { nodes: 1 }\nworkload: { duration: 2s }\nfaults: [{ at: 1s, bit_rot: { node: n1, file: current } }]";
     let facts = scenario(&format!("{lines}\n{EXPECT}")).run(1).facts;
     assert_eq!(row(&facts, "lost_writes").held, Held::Undecided);
 }

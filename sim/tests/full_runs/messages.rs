@@ -13,7 +13,7 @@ use super::scenario;
 fn transactions_and_feed_reads_are_selected_by_their_own_names() {
     let hits = |models: &str| {
         let plan = scenario(&format!(
-            "cluster: {{ metadata: true }}\nmodels: [{models}]\nworkload: {{ duration: 4s, rate: 10/s }}\nfaults:\n\
+            "models: [{models}]\nworkload: {{ duration: 4s, rate: 10/s }}\nfaults:\n\
              - {{ at: 0s, delay: {{ message: client_transaction, latency: 1ms }} }}\n\
              - {{ at: 0s, delay: {{ message: client_feed, latency: 1ms }} }}\n\
              - {{ when: {{ message: client_transaction }}, for: 1s, slow_disk: {{ node: n1, by: 2 }} }}\n\
@@ -29,7 +29,7 @@ fn transactions_and_feed_reads_are_selected_by_their_own_names() {
 #[test]
 fn a_patch_is_a_put_to_a_fault_and_has_its_name_in_a_diagram() {
     let plan = scenario(
-        "cluster: { metadata: true }\nworkload: { duration: 2s, target: documents }\n\
+        "workload: { duration: 2s, target: documents }\n\
          faults: [{ at: 0s, drop: { message: client_metadata, from: [c0, c1, c2, c3] } }]\nexpect: { converged: true }",
     );
     let studied = plan.study(1, Study { keeps_causes: true, ..Study::default() });

@@ -7,7 +7,7 @@ use super::{row, scenario};
 #[test]
 fn a_lagging_proposer_uses_the_schema_that_the_client_has_seen() {
     let plan = scenario(
-        "cluster: { metadata: true, partitions: 4 }\nmodels: [transactions]\noperator: { backups: false }\n\
+        "cluster: { partitions: 4 }\nmodels: [transactions]\noperator: { backups: false }\n\
          workload: { duration: 3s, rate: 10/s }\n\
          faults: [{ at: 1us, delay: { message: group_append, latency: 30ms } }]\nexpect: { lost_writes: 0 }",
     );

@@ -5,7 +5,7 @@ use sim::scenario::Scenario;
 /// The cluster version at the end of a run that passes.
 fn final_version(keys: &str, faults: &str) -> String {
     let text = format!(
-        "name: a\nabout: b\ncluster: {{ metadata: true, {keys} }}\nworkload: {{ duration: 4s }}\nfaults: [{faults}]\n\
+        "name: a\nabout: b\ncluster: {{ {keys} }}\nworkload: {{ duration: 4s }}\nfaults: [{faults}]\n\
          expect: {{ linearizable: true }}\nat_least: {{ read: 1, write: 1 }}"
     );
     let facts = Scenario::parse("x.yaml", &text).unwrap().run(1).facts;
@@ -15,14 +15,12 @@ fn final_version(keys: &str, faults: &str) -> String {
 
 #[test]
 fn a_cluster_stays_at_its_version_until_it_is_upgraded() {
-    assert_eq!(final_version("version: 2", ""), "2");
-    assert_eq!(final_version("version: 2, upgrades: [{ at: 1s, to: 3 }]", ""), "3");
-    assert_eq!(final_version("version: 4", ""), "4");
-    assert_eq!(final_version("version: 4, upgrades: [{ at: 1s, to: 5 }]", ""), "5");
+    assert_eq!(final_version("version: 5", ""), "5");
+    assert_eq!(final_version("version: 5, upgrades: [{ at: 1s, to: 6 }]", ""), "6");
 }
 
 #[test]
 fn an_upgrade_without_a_quorum_completes_after_healing() {
     let partition = "{ at: 1s, partition: [[n1], [n2], [n3]] }";
-    assert_eq!(final_version("version: 2, upgrades: [{ at: 3s, to: 4 }]", partition), "4");
+    assert_eq!(final_version("version: 5, upgrades: [{ at: 3s }]", partition), "6");
 }

@@ -65,9 +65,6 @@ pub(super) async fn unusable_store(policy: &Policy, node: NodeId) -> Option<Stri
 
 /// Spawns the task, which ends when `stop` changes.
 pub(super) fn spawn(node: &Node<RealClusterWorld>, policy: &Policy, mut stop: watch::Receiver<()>) -> Status {
-    if policy.is_active() && node.group().is_none() {
-        tracing::error!("`backup_interval`, `backup_keep` and `backup_store` have no effect without a metadata group");
-    }
     let connect: Connect = Arc::new(|_, address| {
         Box::pin(async move {
             let dialled = tokio::time::timeout(TIMEOUT, members::dial(&address)).await;

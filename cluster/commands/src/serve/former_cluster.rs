@@ -19,7 +19,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 
 /// `cluster add` prevents this state, but the cluster may have grown under an earlier version, or the key may have been removed.
 pub(super) fn warn_if_unpinned(node: &Node<RealClusterWorld>, config: &ServeConfig) {
-    let Some(view) = node.group().map(|group| group.view()) else { return };
+    let view = node.group().view();
     let own = config.node.node;
     if config.cluster.is_none() && config.initial_members.keys().eq([&own]) && view.status.disks.len() > 1 {
         tracing::warn!(
@@ -32,8 +32,7 @@ pub(super) fn warn_if_unpinned(node: &Node<RealClusterWorld>, config: &ServeConf
 
 /// Returns once the node has a cluster, or has been told of one.
 pub(super) async fn search(node: &Node<RealClusterWorld>, own: NodeId, listed: &BTreeMap<NodeId, String>) {
-    let Some(group) = node.group() else { return };
-    while group.placement().epoch() == 0 {
+    while node.group().placement().epoch() == 0 {
         let others = listed.iter().filter(|(other, _)| **other != own);
         let mut asked =
             JoinSet::from_iter(others.map(|(_, address)| tokio::time::timeout(TIMEOUT, ask(own, address.clone()))));

@@ -131,7 +131,7 @@ impl NodeStore {
         let (Answer::Changed { index } | Answer::Documents { applied: index, .. }) = answer else {
             return Ok(());
         };
-        while self.node.group().is_some_and(|group| group.view().status.applied < index) {
+        while self.node.group().view().status.applied < index {
             if self.elapsed() > TIMEOUT {
                 return Err(outcome::Error::unknown(ErrorCode::Timeout, "this node is behind the metadata leader"));
             }
@@ -174,7 +174,7 @@ impl Store for NodeStore {
 
     fn feed(&self, name: &str) -> Option<u32> {
         let id = self.node.keyspaces().feed(name)?.id()?;
-        Some(id.wrapping_add(self.node.group()?.placement().cluster() as u32))
+        Some(id.wrapping_add(self.node.group().placement().cluster() as u32))
     }
 
     fn table_names(&self) -> Vec<String> {
@@ -342,7 +342,7 @@ impl Store for NodeStore {
     }
 
     fn supports(&self, feature: Feature) -> bool {
-        self.node.group().is_some_and(|group| group.placement().supports(feature))
+        self.node.supports(feature)
     }
 
     fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut> {
@@ -361,7 +361,7 @@ impl Store for NodeStore {
     }
 
     fn shards(&self) -> usize {
-        self.node.group().map_or(0, |group| group.placement().partitions() as usize)
+        self.node.group().placement().partitions() as usize
     }
 
     fn changes<'a>(

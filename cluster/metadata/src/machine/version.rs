@@ -26,6 +26,9 @@ use super::table::Table;
 /// The newest cluster version of this build.
 pub const CLUSTER_VERSION: u32 = 6;
 
+/// The oldest cluster version at which this build serves data.
+pub const OLDEST_SERVED_VERSION: u32 = 5;
+
 /// The cluster version that every build supports.
 const BASE_VERSION: u32 = 2;
 

@@ -281,7 +281,7 @@ impl Backups {
 
     /// Both the applied metadata and the placement that decides which rows are deleted must be those of the manifest.
     fn require_placement(&self, manifest: &Manifest) -> Result<Arc<Placement>, BackupReply> {
-        let group = self.context.group.as_ref().ok_or(BackupReply::PlacementChanged)?;
+        let group = &self.context.group;
         let status = &group.view().status;
         let placement = group.placement();
         let agrees = status.cluster == manifest.cluster
@@ -387,7 +387,7 @@ impl Backups {
 
     async fn checkpoint(&self) -> Result<NodeCheckpoint, engine::Error> {
         let rows = Checkpoint::of(self.context.coordinator().replica().db()).await?;
-        let Some(group) = &self.context.group else { return NodeCheckpoint::of(rows, None).await };
+        let group = &self.context.group;
         group.persist_committed(AGREED).await;
         let _whole = group.hold_split_writes().await;
         NodeCheckpoint::of(rows, Some(group.db())).await

@@ -68,14 +68,15 @@ impl NodeContext {
         let Origin { credential, address, .. } = origin;
         let Some(security) = self.access.security.get() else { return Ok(Caller::NODE) };
         let stored = || Some((self.confirmed_principals()?, self.coordinator.load().replica().guarded_time()));
-        let latest = || self.group.as_ref().map(|group| group.principals()).unwrap_or_default();
+        let latest = || self.group.principals();
         let caller = security.policy.authenticate(credential, stored, latest).map(|caller| caller.at(*address));
         caller.inspect_err(|failure| self.access.deny((credential.to_string(), *address), (action, ""), failure))
     }
 
     /// The stored principals; `None` if a revocation may have been missed for longer than the policy allows.
     pub(crate) fn confirmed_principals(&self) -> Option<Arc<Principals>> {
-        let (Some(group), Some(security)) = (&self.group, self.access.security.get()) else {
+        let group = &self.group;
+        let Some(security) = self.access.security.get() else {
             return Some(Arc::default());
         };
         let (at, applied) = **self.access.confirmed.load().as_ref()?;

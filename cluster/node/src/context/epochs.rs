@@ -114,10 +114,10 @@ impl NodeContext {
         newer_epoch: Option<u64>,
         deadline: Instant,
     ) -> Option<Arc<Coordinator>> {
-        let (group, epoch) = (self.group.as_ref()?, newer_epoch?);
+        let epoch = newer_epoch?;
         tokio::select! {
             biased;
-            () = group.knows_epoch(epoch) => {}
+            () = self.group.knows_epoch(epoch) => {}
             () = self.world.clock().sleep_until(deadline) => return None,
         }
         probe("coordinator: an operation restarts in a newer epoch");

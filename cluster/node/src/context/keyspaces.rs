@@ -192,10 +192,7 @@ impl NodeContext {
     }
 
     async fn resolve_named(&self, route: Route, level: Option<Level>) -> Result<Target, Error> {
-        let Some(group) = &self.group else {
-            let reason = "a cluster with static membership has no named keyspaces";
-            return Err(Error::invalid(ErrorCode::KeyspaceNotFound, reason));
-        };
+        let group = &self.group;
         let started = self.world.clock().now();
         if is_internal(&route.keyspace) {
             self.wait_for_internal(&route, started + route.timeout.min(CREATION_WAIT_MAX)).await?;
@@ -247,7 +244,7 @@ impl NodeContext {
 
     /// Whether this node's catalog has the feed and the unique indexes that a keyspace has in the current epoch.
     fn knows_tracking(&self, keyspace: u32) -> bool {
-        let Some(group) = &self.group else { return true };
+        let group = &self.group;
         let Some(epoch) = group.placement().handover().and_then(|handover| handover.tracking_epoch) else {
             return true;
         };
@@ -316,14 +313,14 @@ impl NodeContext {
         if keyspace == DATA_KEYSPACE {
             return Some(self.coordinator()).filter(|coordinator| coordinator.placement().epoch() > 0);
         }
-        let keyspaces = self.group.as_ref()?.keyspaces();
+        let keyspaces = self.keyspaces();
         self.coordinator_of(keyspace, keyspaces.get(keyspaces.name_of(keyspace)?)?.replication).ok()
     }
 
     /// The coordinator of a keyspace in the current epoch. Fails if the keyspace was dropped.
     pub(crate) fn coordinator_of(&self, keyspace: u32, replication: usize) -> Result<Arc<Coordinator>, Error> {
         let catalog = self.keyspaces();
-        if keyspace <= DATA_KEYSPACE || self.group.is_none() || catalog.is_removed(keyspace) {
+        if keyspace <= DATA_KEYSPACE || catalog.is_removed(keyspace) {
             let reason =
                 format!("the keyspace (id {keyspace}) was dropped or truncated after the coordinator looked it up");
             return Err(Error::not_applied(ErrorCode::Unavailable, reason));

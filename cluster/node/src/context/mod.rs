@@ -46,8 +46,8 @@ use crate::world::NodeId;
 pub(crate) struct NodeContext {
     pub(crate) world: AnyClusterWorld,
     pub(crate) config: NodeConfig,
-    /// The source of epochs; `None` with static membership.
-    pub(crate) group: Option<Group>,
+    /// The source of epochs.
+    pub(crate) group: Group,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) flow: Arc<Flow>,
     pub(crate) down: Arc<DownNodes>,
@@ -70,12 +70,7 @@ pub(crate) struct NodeContext {
 }
 
 impl NodeContext {
-    pub(crate) fn new(
-        config: NodeConfig,
-        group: Option<Group>,
-        coordinator: Coordinator,
-        models: ModelFactory,
-    ) -> Arc<Self> {
+    pub(crate) fn new(config: NodeConfig, group: Group, coordinator: Coordinator, models: ModelFactory) -> Arc<Self> {
         let origin = crate::rpc::new_origin(coordinator.world());
         Arc::new_cyclic(|this| Self {
             world: coordinator.world().clone(),
@@ -105,8 +100,7 @@ impl NodeContext {
     /// The default keyspace's coordinator in the current epoch. The epoch never decreases, even across threads.
     pub(crate) fn coordinator(&self) -> Arc<Coordinator> {
         let coordinator = self.coordinator.load_full();
-        let Some(group) = &self.group else { return coordinator };
-        let placement = group.placement();
+        let placement = self.group.placement();
         if placement.epoch() <= coordinator.placement().epoch() {
             return coordinator;
         }
@@ -123,7 +117,7 @@ impl NodeContext {
 
     /// The catalog of named keyspaces that this node has applied.
     pub(crate) fn keyspaces(&self) -> Arc<Keyspaces> {
-        self.group.as_ref().map(Group::keyspaces).unwrap_or_default()
+        self.group.keyspaces()
     }
 
     /// The values for the envelope of an outgoing message.
@@ -134,13 +128,13 @@ impl NodeContext {
 
     /// Lets a node whose metadata is of another history drop a message.
     pub(crate) fn sender_state(&self) -> Option<SenderState> {
-        self.group.as_ref()?.lineage().sender_state()
+        self.group.lineage().sender_state()
     }
 
     /// Observes a peer's epoch, and fetches its placement if it is a newer epoch of this cluster. Returns whether the peer is in this
     /// cluster. None is, once this node's metadata has diverged.
     pub(crate) fn observe_epoch(&self, node: NodeId, cluster: u64, epoch: u64) -> bool {
-        let Some(group) = &self.group else { return cluster == 0 };
+        let group = &self.group;
         let known = group.placement();
         // A node without a cluster does not join this way: its disk may be new and must be admitted first.
         let is_ours = cluster != 0 && cluster == known.cluster() && group.check_not_diverged().is_ok();
@@ -155,20 +149,21 @@ impl NodeContext {
 
     /// See [`Group::check_not_diverged`].
     pub(crate) fn check_not_diverged(&self) -> Result<(), Error> {
-        self.group.as_ref().map_or(Ok(()), Group::check_not_diverged)
+        self.group.check_not_diverged()
     }
 
     /// Whether this node has applied the metadata of the epoch in which it serves.
     pub(crate) fn knows_epoch(&self) -> bool {
         let epoch = self.coordinator().placement().epoch();
-        self.group.as_ref().is_none_or(|group| group.view().status.epoch >= epoch)
+        self.group.view().status.epoch >= epoch
     }
 
     /// Waits until this node has joined the cluster of its configured members. Returns the time waited.
     pub(crate) async fn wait_for_cluster(&self, timeout: Duration) -> Result<Duration, Error> {
-        let Some(group) = self.group.as_ref().filter(|group| group.placement().epoch() == 0) else {
+        let group = &self.group;
+        if group.placement().epoch() > 0 {
             return Ok(Duration::ZERO);
-        };
+        }
         if !group.has_file() {
             return Err(self.no_cluster());
         }
@@ -185,7 +180,7 @@ impl NodeContext {
         let general = "this node is not a member of a cluster yet; a former member is readmitted automatically (at a new address, \
             after `stormglass cluster move`), a new node joins with `stormglass cluster add`, and only a new cluster needs \
             `stormglass cluster init`";
-        let reason = self.group.as_ref().and_then(Group::waits_for).map_or(general.into(), |reason| reason.to_string());
+        let reason = self.group.waits_for().map_or(general.into(), |reason| reason.to_string());
         Error::not_applied(ErrorCode::NoCluster, reason)
     }
 

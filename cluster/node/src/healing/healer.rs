@@ -80,7 +80,7 @@ impl Healer {
         blocks: &[QuarantinedBlock],
         accepts_loss: bool,
     ) -> Result<(), String> {
-        let group = context.group.as_ref().ok_or("a cluster without a metadata group cannot rebuild a range")?;
+        let group = &context.group;
         let known: BTreeSet<_> = blocks.iter().map(|block| (block.file.clone(), block.offset)).collect();
         if !known.is_subset(&self.known) {
             self.served_in = context.coordinator().placement().epoch();
@@ -133,7 +133,7 @@ impl Healer {
 
     /// Deletes the index entries that were unreadable when their rows were rebuilt. After a failure, the next call tries again.
     pub(crate) async fn sweep_indexes(&mut self, context: &NodeContext) {
-        let Some(group) = &context.group else { return };
+        let group = &context.group;
         if self.is_swept || group.view().status.epoch == 0 {
             return;
         }

@@ -41,10 +41,8 @@ impl<W: ClusterWorld> Node<W> {
     ///
     /// `unauthenticated` if it was revoked.
     pub fn authenticate_peer(&self, node: NodeId, issued_micros: u64) -> Result<(), Error> {
-        let is_removed_voter = self.context().group.as_ref().is_some_and(|group| {
-            let status = &group.view().status;
-            status.voters.contains(&node) && !status.disks.contains_key(&node)
-        });
+        let status = &self.context().group.view().status;
+        let is_removed_voter = status.voters.contains(&node) && !status.disks.contains_key(&node);
         let credential = Credential::NodeCertificate { nodes: [node].into(), issued_micros };
         if is_removed_voter { Ok(()) } else { self.authenticate(&credential, "connect").map(drop) }
     }

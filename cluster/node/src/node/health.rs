@@ -60,8 +60,10 @@ impl<W: ClusterWorld> Node<W> {
     /// Whether a disk failure has stopped the node's writes until its data is reopened.
     pub fn needs_reopening(&self) -> bool {
         // The member itself notices a failed flush only at its next write.
-        let has_failed = |group: &Group| group.has_disk_failed() || group.db().statistics().poisoned.is_some();
-        self.engine_statistics().poisoned.is_some() || self.context().group.as_ref().is_some_and(has_failed)
+        let group = &self.context().group;
+        self.engine_statistics().poisoned.is_some()
+            || group.has_disk_failed()
+            || group.db().statistics().poisoned.is_some()
     }
 
     /// Checks that the disk accepts writes and that the data would open. Until then the node is more useful as it is, serving reads.
@@ -77,9 +79,7 @@ impl<W: ClusterWorld> Node<W> {
     pub async fn release(&self) {
         // A failed engine reports its failure again, and still releases its lock.
         let _ = self.close().await;
-        if let Some(group) = self.context().group.as_ref() {
-            let _ = group.db().close().await;
-        }
+        let _ = self.context().group.db().close().await;
     }
 
     /// Sets how often this process has reopened the node's data, for its status and metrics.
@@ -115,8 +115,7 @@ impl Parts {
         Box::pin(async move {
             let context = &self.context;
             let data = &context.config.data;
-            let metadata = self.context.group.as_ref().map(|group| (group.db().clone(), data.join(FOLDER)));
-            for (db, directory) in [(context.db(), data.clone())].into_iter().chain(metadata) {
+            for (db, directory) in [(context.db(), data.clone()), (context.group.db().clone(), data.join(FOLDER))] {
                 db.probe_disk().await?;
                 Db::open_read_only(AnyWorld::new(context.world.clone()), &directory, Options::default())
                     .await?

@@ -76,7 +76,7 @@ impl Inbox {
     fn receive_from_node(&self, node: NodeId, header: Header, message: Message) {
         let context = &self.context;
         let cluster = if let Message::Raft(raft, _) = &message { raft.cluster } else { header.cluster };
-        if context.group.as_ref().is_some_and(|group| group.lineage().contradicts(cluster, header.sender)) {
+        if context.group.lineage().contradicts(cluster, header.sender) {
             return self.count_malformed();
         }
         // A node of another cluster may have the same name.
@@ -87,23 +87,22 @@ impl Inbox {
             context.witness.note(node, mark);
         }
         let is_ours = || context.observe_epoch(node, header.cluster, header.epoch);
-        match (message, &context.group) {
-            (Message::Replica(ReplicaRequest::Inquiry(inquiry)), _) if is_ours() => {
+        let group = &context.group;
+        match message {
+            Message::Replica(ReplicaRequest::Inquiry(inquiry)) if is_ours() => {
                 self.replicas.answer(node, header.request, &inquiry)
             }
-            (Message::Replica(request), _) => self.replicas.submit(node, header, request, None),
-            (Message::ReplicaWithDigests(request, digests), _) => {
-                self.replicas.submit(node, header, request, Some(digests))
-            }
-            (Message::ReplicaBatch(writes), _) => self.replicas.submit_batch(node, header, writes),
-            (Message::ReplicaReply(reply), _) => self.deliver_replies(node, is_ours(), [(header.request, reply)]),
-            (Message::ReplicaReplies(replies), _) => self.deliver_replies(node, is_ours(), replies),
-            (Message::Gossip(gossip), _) => {
+            Message::Replica(request) => self.replicas.submit(node, header, request, None),
+            Message::ReplicaWithDigests(request, digests) => self.replicas.submit(node, header, request, Some(digests)),
+            Message::ReplicaBatch(writes) => self.replicas.submit_batch(node, header, writes),
+            Message::ReplicaReply(reply) => self.deliver_replies(node, is_ours(), [(header.request, reply)]),
+            Message::ReplicaReplies(replies) => self.deliver_replies(node, is_ours(), replies),
+            Message::Gossip(gossip) => {
                 if is_ours() {
                     self.gossip.deliver(gossip);
                 }
             }
-            (Message::Request(request), _) => {
+            Message::Request(request) => {
                 if !is_ours() {
                     return self.count_malformed();
                 }
@@ -115,30 +114,18 @@ impl Inbox {
                 let reply_to = ReplyTo::Node { node, encoding: Encoding::of(&request), epoch: header.epoch, _working };
                 self.service.submit(number, &Credential::Node.into(), Incoming::Encoded(request), reply_to);
             }
-            (Message::Reply(reply), _) => {
+            Message::Reply(reply) => {
                 context.coordinator().note_reply(node);
                 self.count_if_late(context.forwarded.deliver(header.request, node, reply));
             }
-            (Message::Raft(raft, _), Some(group)) if raft.is_of_election() && !may_elect_with(context, group, node) => {
+            Message::Raft(raft, _) if raft.is_of_election() && !may_elect_with(context, group, node) => {
                 probe("witness: an election waits for a member's marks");
             }
-            (Message::Raft(raft, acknowledgements), Some(group)) => group.deliver_raft(node, raft, acknowledgements),
-            (Message::Identity(identity, responder), Some(group)) => group.deliver_identity(node, identity, responder),
-            (Message::MembershipNotice, Some(group)) => group.deliver_membership_notice(node, cluster),
-            (Message::MetadataRequest(request), Some(group)) => self.answer_for_node(group, node, header, request),
-            (Message::MetadataResponse(response), Some(group)) => {
-                self.count_if_late(group.hear_reply(header.request, node, response))
-            }
-            (
-                Message::Raft(..)
-                | Message::Identity(..)
-                | Message::MembershipNotice
-                | Message::MetadataRequest(_)
-                | Message::MetadataResponse(_),
-                None,
-            ) => {
-                self.count_malformed();
-            }
+            Message::Raft(raft, acknowledgements) => group.deliver_raft(node, raft, acknowledgements),
+            Message::Identity(identity, responder) => group.deliver_identity(node, identity, responder),
+            Message::MembershipNotice => group.deliver_membership_notice(node, cluster),
+            Message::MetadataRequest(request) => self.answer_for_node(group, node, header, request),
+            Message::MetadataResponse(response) => self.count_if_late(group.hear_reply(header.request, node, response)),
         }
     }
 

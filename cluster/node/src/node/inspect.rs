@@ -33,7 +33,7 @@ impl<W: ClusterWorld> Node<W> {
     /// The counters of flow control, each with its name and description.
     pub fn flow_counters(&self) -> Vec<(&'static str, &'static str, u64)> {
         let context = self.context();
-        let moves_deferred = context.group.as_ref().map_or(0, |group| group.moves_deferred());
+        let moves_deferred = context.group.moves_deferred();
         context.flow.counters.described(context.world.network().frames_dropped(), moves_deferred)
     }
 
@@ -61,8 +61,8 @@ impl<W: ClusterWorld> Node<W> {
     /// Memory in use: memtables, cached blocks, and the rows of requests in progress.
     pub fn memory_bytes(&self) -> u64 {
         let coordinator = self.context().coordinator();
-        let engines = [Some(coordinator.replica().db()), self.context().group.as_ref().map(Group::db)];
-        let in_engines = engines.into_iter().flatten().map(|db| {
+        let engines = [coordinator.replica().db(), self.context().group.db()];
+        let in_engines = engines.into_iter().map(|db| {
             let engine::Statistics { memtable_bytes, cache, .. } = db.statistics();
             memtable_bytes + cache.resident_bytes
         });
@@ -88,7 +88,7 @@ impl<W: ClusterWorld> Node<W> {
 
     /// The error that makes the engine reject writes until the node is reopened; `None` if it is healthy.
     pub fn poisoned(&self) -> Option<String> {
-        let stopped = self.context().group.as_ref().and_then(|group| group.view().status.stopped.clone());
+        let stopped = self.context().group.view().status.stopped.clone();
         self.engine_statistics().poisoned.or(stopped)
     }
 
@@ -99,7 +99,7 @@ impl<W: ClusterWorld> Node<W> {
 
     /// What this node is waiting for, while the nodes listed in its configuration have not yet bootstrapped the cluster.
     pub fn waits_for(&self) -> Option<Arc<String>> {
-        self.context().group.as_ref().and_then(Group::waits_for)
+        self.context().group.waits_for()
     }
 
     /// Progress of this node's replica rebuild; `None` if none is needed.
@@ -122,9 +122,9 @@ impl<W: ClusterWorld> Node<W> {
         self.parts.expiry_time(timeout).await
     }
 
-    /// This node's member of the metadata group, if the cluster has one.
-    pub fn group(&self) -> Option<&crate::metadata::Group> {
-        self.context().group.as_ref()
+    /// This node's member of the metadata group.
+    pub fn group(&self) -> &Group {
+        &self.context().group
     }
 
     /// Reads a selection from the local replica only, as keys and stored rows, for tests and tools that inspect individual replicas. The
@@ -167,7 +167,7 @@ impl<W: ClusterWorld> Node<W> {
 
     /// Whether this node leads the metadata group.
     pub fn is_leader(&self) -> bool {
-        self.context().group.as_ref().is_some_and(|group| group.view().status.role == "leader")
+        self.context().group.view().status.role == "leader"
     }
 
     /// Whether the metadata group has confirmed that this node's disk is not an old copy.

@@ -28,19 +28,6 @@ use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, begin_run, placement_re
 use crate::world::NodeId;
 
 impl Parts {
-    pub(super) fn start_fixed(
-        world: AnyClusterWorld,
-        config: NodeConfig,
-    ) -> BoxFuture<'static, Result<Self, StartError>> {
-        Box::pin(async move {
-            let placement = Arc::new(config.placement()?);
-            let opened = open_engine(&world, &config).await?;
-            claim(&opened.db, &config.data, &ownership::of_fixed_members(&config)).await?;
-            let epochs = Epochs::new(placement.epoch(), placement.epoch());
-            Self::assemble(world, config, opened, placement, epochs, None).await
-        })
-    }
-
     pub(super) fn start_unlisted(
         world: AnyClusterWorld,
         config: NodeConfig,
@@ -68,7 +55,7 @@ impl Parts {
             let founding = (before == Before::OfFixedMembers).then(|| bootstrap::of_fixed_members(&config));
             let node = Self::join(world, config, opened, founding.as_ref(), pinned).await?;
             let config = &node.context.config;
-            let group = node.context.group.as_ref().expect("`join` starts the metadata group");
+            let group = &node.context.group;
             if founding.is_some() {
                 ownership::join_group(&node.context.db(), config.node).await?;
             }
@@ -121,8 +108,7 @@ impl Parts {
             epochs.wait_for_group(world.clock().now() + CONFIRMATION_TIMEOUT);
         }
         let disk = group.view().status.disk;
-        let node =
-            Self { is_file_copy, ..Self::assemble(world, config, opened, placement, epochs, Some(group)).await? };
+        let node = Self { is_file_copy, ..Self::assemble(world, config, opened, placement, epochs, group).await? };
         if is_file_copy {
             probe("startup: the data directory is a copy of files");
             Metrics::add(&node.context.flow.counters.file_copies, 1);
@@ -142,12 +128,12 @@ impl Parts {
         Opened { db, recovery, .. }: Opened,
         placement: Arc<Placement>,
         epochs: Epochs,
-        group: Option<Group>,
+        group: Group,
     ) -> Result<Self, StartError> {
         let recovered = recover(&world, &db, &config, epochs).await?;
         let series = reserve_series(&world, &db).await;
         let metrics = Arc::new(Metrics::default());
-        let disk = group.as_ref().map_or(0, |group| group.view().status.disk);
+        let disk = group.view().status.disk;
         let own = (config.node, disk);
         let offset = (config.max_clock_offset, config.durability == engine::Durability::Always);
         let replica = Replica::new(world.clone(), db, own, placement.clone(), recovered, offset, metrics.clone());

@@ -21,29 +21,28 @@ impl Parts {
         } = self;
         let node = &self.context;
         let context = || self.context.clone();
-        if let Some(group) = &self.context.group {
-            spawn(node, IndexBuilder { context: context(), group: group.clone() });
-            spawn(node, Backfill { context: context(), group: group.clone(), migrations: migrations.clone() });
-            spawn(node, Agenda::new(context(), group.clone()));
-            spawn(node, Publisher::new(context()));
-            spawn(node, FeedLimits::new(context(), group.clone()));
-            spawn(node, Builder { context: context(), group: group.clone(), builds: builds.clone() });
-            spawn(node, DroppedKeyspaces::new(context(), group.clone()));
-            spawn(node, EpochKeeper::new(context(), group.clone()));
-            spawn(node, StampBoundScan::new(context(), group.clone()));
-            spawn(node, DiskCheck::new(context(), group.clone(), self.is_file_copy));
-            spawn(node, MarkExchange::new(context(), group.clone()));
-            spawn(node, MarkWriter { context: context() });
-            if !self.context.config.nodes.is_empty() {
-                spawn(node, AddressReporter::new(context(), group.clone()));
-            }
-            spawn(node, Streaming::new(context(), group.clone(), streaming.clone()));
-            spawn(node, CellReclaimer { context: context(), repairs: repairs.clone() });
-            if self.context.access.security.get().is_some() {
-                spawn(node, PrincipalCheck { context: context(), group: group.clone() });
-            }
-            maintenance.start_workers();
+        let group = &self.context.group;
+        spawn(node, IndexBuilder { context: context(), group: group.clone() });
+        spawn(node, Backfill { context: context(), group: group.clone(), migrations: migrations.clone() });
+        spawn(node, Agenda::new(context(), group.clone()));
+        spawn(node, Publisher::new(context()));
+        spawn(node, FeedLimits::new(context(), group.clone()));
+        spawn(node, Builder { context: context(), group: group.clone(), builds: builds.clone() });
+        spawn(node, DroppedKeyspaces::new(context(), group.clone()));
+        spawn(node, EpochKeeper::new(context(), group.clone()));
+        spawn(node, StampBoundScan::new(context(), group.clone()));
+        spawn(node, DiskCheck::new(context(), group.clone(), self.is_file_copy));
+        spawn(node, MarkExchange::new(context(), group.clone()));
+        spawn(node, MarkWriter { context: context() });
+        if !self.context.config.nodes.is_empty() {
+            spawn(node, AddressReporter::new(context(), group.clone()));
         }
+        spawn(node, Streaming::new(context(), group.clone(), streaming.clone()));
+        spawn(node, CellReclaimer { context: context(), repairs: repairs.clone() });
+        if self.context.access.security.get().is_some() {
+            spawn(node, PrincipalCheck { context: context(), group: group.clone() });
+        }
+        maintenance.start_workers();
         spawn(node, AntiEntropy { context: context(), repairs: repairs.clone() });
         spawn(node, FailureDetector::new(context(), inbox.gossip.clone()));
         spawn(node, SlowNodeDetector::new(context()));

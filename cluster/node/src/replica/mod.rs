@@ -201,7 +201,7 @@ pub(crate) struct Parts {
     world: AnyClusterWorld,
     db: Db<AnyWorld>,
     node: NodeId,
-    /// The disk id; 0 with static membership.
+    /// The disk id.
     disk: Arc<AtomicU64>,
     /// Whether the disk id was replaced while the node was running.
     is_another: Arc<AtomicBool>,

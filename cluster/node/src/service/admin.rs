@@ -25,10 +25,7 @@ pub(super) struct Admin {
 impl Handler<Box<Request>> for Admin {
     async fn handle(&self, call: Call, request: Box<Request>) -> Result<Outcome<Answer>, Error> {
         let mut request = *request;
-        let Some(group) = &self.context.group else {
-            let reason = "a cluster with static membership has no metadata group";
-            return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
-        };
+        let group = &self.context.group;
         if let Request::Change(command) = &request {
             kinds::check_command(command, &group.placement())?;
         }

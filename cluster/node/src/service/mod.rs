@@ -203,9 +203,7 @@ impl Service {
                 pass = Box::pin(flow.gate.enter(work, world.clock())).await;
             }
             let Some(pass) = &pass else {
-                if let Some(group) = &self.context.group {
-                    group.note_refusal(work.timeout, self.context.db().stalled_for());
-                }
+                self.context.group.note_refusal(work.timeout, self.context.db().stalled_for());
                 return Outcome::of(Err(self.shed()));
             };
             let queued = pass.began.saturating_since(arrived);
@@ -236,10 +234,8 @@ impl Service {
                 Err(_) if metrics.replies_late.load(Ordering::Relaxed) > late_replies => Ending::TooSlow,
                 Err(_) => Ending::Unanswered,
             };
-            if ending == Ending::Delayed
-                && let Some(group) = &self.context.group
-            {
-                group.note_full_links();
+            if ending == Ending::Delayed {
+                self.context.group.note_full_links();
             }
             if let Some(report) = &mut outcome.completed.report {
                 report.took_micros += pass.began.saturating_since(arrived).as_micros() as u64;

@@ -165,13 +165,13 @@ impl Monitor {
 
     /// Describes a hung or failing disk under either of the node's engines.
     pub(crate) fn disk_fault(&self) -> Option<String> {
-        disk_fault(&self.context.db()).or_else(|| disk_fault(self.context.group.as_ref()?.db()))
+        disk_fault(&self.context.db()).or_else(|| disk_fault(self.context.group.db()))
     }
 
     /// The kind of the disk's fault, for programs.
     fn disk_state(&self, space: Option<Space>) -> &'static str {
         let db = self.context.db();
-        let mut engines = [&db].into_iter().chain(self.context.group.as_ref().map(Group::db));
+        let mut engines = [&db, self.context.group.db()].into_iter();
         let is_out_of_space = matches!(db.check_writable(), Err(engine::Error::OutOfSpace { .. }));
         match () {
             () if engines.any(|db| db.stalled_for() >= HUNG_AFTER) => "hung",
@@ -190,7 +190,7 @@ impl Monitor {
 
     /// Why this member's replicas do not serve.
     fn out_of_service(&self) -> Option<String> {
-        if let Some(reason) = self.context.group.as_ref().and_then(Group::out_of_service) {
+        if let Some(reason) = self.context.group.out_of_service() {
             return Some(reason.to_string());
         }
         let coordinator = self.context.coordinator();
@@ -200,7 +200,7 @@ impl Monitor {
             }
             _ => coordinator.replica().check_in_service().err().map(|refusal| refusal.reason),
         };
-        let awaits_vote = self.context.group.as_ref().is_some_and(|group| awaits_vote(&group.view().status));
+        let awaits_vote = awaits_vote(&self.context.group.view().status);
         let out_of_service =
             out_of_service.or_else(|| awaits_vote.then(|| "the node is not a metadata voter yet".to_string()));
         let unconfirmed = || "the node cannot check credentials until it reaches the metadata leader".to_string();
@@ -222,7 +222,7 @@ impl Monitor {
         if let Err(failure) = self.context.check_not_diverged() {
             return only(failure);
         }
-        let stopped = self.context.group.as_ref().and_then(|group| group.view().status.stopped.clone());
+        let stopped = self.context.group.view().status.stopped.clone();
         // The coordinator reports the disk of the rows.
         let of_metadata = self.disk_fault().filter(|_| coordinator.replica().takes_writes().is_ok());
         let full = space.map(|space| space.available_bytes).filter(|bytes| is_full(*bytes)).map(|available| {
@@ -265,12 +265,12 @@ impl Monitor {
     pub(crate) async fn vitals(&self, timeout: Duration) -> Vitals {
         let health = self.health(&self.context.keyspaces(), timeout).await;
         let coordinator = self.context.coordinator();
-        let group = self.context.group.as_ref();
+        let group = &self.context.group;
         let replica = coordinator.replica();
         let wall = self.context.world.clock().wall();
         let age = |micros: u64| Duration::from_micros(wall.micros.saturating_sub(micros));
-        let engines = [Some(replica.db()), group.map(Group::db)];
-        let status = group.map(|group| group.view().status.clone());
+        let engines = [replica.db(), group.db()];
+        let status = &group.view().status;
         let stock = self.backups.stock();
         let backlogs = *self.context.flow.backlogs.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         let now_micros = coordinator.time_of_most().micros;
@@ -282,12 +282,12 @@ impl Monitor {
             build: self.build(),
             is_ready: health.not_ready().is_none(),
             partitions_without_quorum: health.obstacles.partitions_without_quorum,
-            has_metadata_leader: status.as_ref().map(|status| status.leader.is_some() && status.stopped.is_none()),
+            has_metadata_leader: status.leader.is_some() && status.stopped.is_none(),
             accepts_writes: replica.takes_writes().is_ok()
                 && replica.db().statistics().out_of_space.is_none()
                 && self.disk_fault().is_none()
-                && status.is_none_or(|status| status.stopped.is_none()),
-            disk_stalled_for: engines.into_iter().flatten().map(|db| db.stalled_for()).max().unwrap_or_default(),
+                && status.stopped.is_none(),
+            disk_stalled_for: engines.into_iter().map(|db| db.stalled_for()).max().unwrap_or_default(),
             disk_space: health.space,
             reopenings: self.reopenings.load(Ordering::Relaxed),
             blocks_corrupt: replica.db().quarantined().len(),

@@ -136,7 +136,7 @@ impl ReplicaService {
             reply.is_working = context.flow.working.has(from, about);
         } else {
             context.flow.slow_nodes.hear(from, &inquiry.slow, context.world.clock().now());
-            let of_metadata = context.group.as_ref().map(|group| group.db().stalled_for()).unwrap_or_default();
+            let of_metadata = context.group.db().stalled_for();
             reply.disk_micros =
                 u32::try_from(context.db().stalled_for().max(of_metadata).as_micros()).unwrap_or(u32::MAX);
             reply.sync_micros = u32::try_from(context.db().sync_floor().as_micros()).unwrap_or(u32::MAX);
@@ -214,7 +214,8 @@ impl ReplicaService {
     ) -> Result<Arc<Coordinator>, Error> {
         let context = &self.context;
         context.check_not_diverged()?;
-        if let Some(group) = context.group.as_ref().filter(|group| is_behind(group, header)) {
+        let group = &context.group;
+        if is_behind(group, header) {
             // Boxed to keep the future of every other request small.
             Box::pin(self.catch_up(group, from, header)).await;
         }

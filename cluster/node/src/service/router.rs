@@ -67,7 +67,8 @@ impl Handlers {
     pub(super) async fn call(&self, call: Call, request: Request) -> Outcome<Reply> {
         probe(request.probe_name());
         // A script may use a single node as soon as it has started.
-        if let Some(group) = self.admin.context.group.as_ref().filter(|group| group.is_about_to_bootstrap()) {
+        let group = &self.admin.context.group;
+        if group.is_about_to_bootstrap() {
             Box::pin(group.await_bootstrap()).await;
         }
         match request {

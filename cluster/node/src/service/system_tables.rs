@@ -94,7 +94,7 @@ impl Monitor {
     async fn summary(&self, engine: &Statistics, backlog: &Backlog) -> Value {
         let coordinator = self.context.coordinator();
         let placement = coordinator.placement();
-        let status = self.context.group.as_ref().map(|group| group.view().status.clone());
+        let status = &self.context.group.view().status;
         let health = self.health(&self.context.keyspaces(), PROBE).await;
         let obstacles = health.obstacles();
         let not_ready = health.not_ready();
@@ -114,9 +114,9 @@ impl Monitor {
             "partitions": placement.partitions(),
             "partitions_held": placement.held_by(self.context.config.node).count(),
             "is_moving": placement.is_moving(),
-            "role": status.as_ref().map(|status| status.role.clone()),
-            "leader": status.as_ref().and_then(|status| status.leader).map(|leader| leader.to_string()),
-            "term": status.as_ref().map(|status| status.term),
+            "role": status.role,
+            "leader": status.leader.map(|leader| leader.to_string()),
+            "term": status.term,
             "away": self.context.down.load().iter().map(ToString::to_string).collect::<Vec<_>>(),
             "filling": self.workers.streaming.progress().map(|progress| progress.to_string()),
             "is_rebuilding": coordinator.replica().is_rebuilding(),
@@ -146,9 +146,9 @@ impl Monitor {
         nodes.into_iter().map(|(node, bytes)| json!({ "node": node.to_string(), "bytes": bytes })).collect()
     }
 
-    /// The latest metadata changes applied on this node, newest first. Empty with static membership.
+    /// The latest metadata changes applied on this node, newest first.
     async fn history_rows(&self) -> Result<Vec<Value>, Error> {
-        let Some(group) = &self.context.group else { return Ok(Vec::new()) };
+        let group = &self.context.group;
         let applied = group.view().status.applied;
         let mut entries = CHANGES_MAX as u64;
         loop {

@@ -136,7 +136,7 @@ impl Handler<ReadFeed> for TransactionService {
 impl Handler<BuildStatus> for TransactionService {
     async fn handle(&self, call: Call, request: BuildStatus) -> Result<Outcome<BuildReport>, Error> {
         let (context, catalog) = (&self.context, self.context.keyspaces());
-        let leader = context.group.as_ref().and_then(|group| group.view().status.leader);
+        let leader = context.group.view().status.leader;
         let mut report = match leader.filter(|leader| *leader != context.config.node && !call.is_forwarded) {
             Some(leader) => {
                 let silent = || Error::not_applied(ErrorCode::Timeout, format!("timed out waiting for {leader}"));

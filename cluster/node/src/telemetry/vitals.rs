@@ -15,8 +15,8 @@ pub struct Vitals {
     pub is_ready: bool,
     /// Partitions that this node cannot write at their keyspace's level, counted once per keyspace.
     pub partitions_without_quorum: usize,
-    /// Whether it knows a metadata leader; `None` with static membership.
-    pub has_metadata_leader: Option<bool>,
+    /// Whether it knows a metadata leader.
+    pub has_metadata_leader: bool,
     /// Whether its storage engine and disk accept writes.
     pub accepts_writes: bool,
     /// How long the oldest write in progress has been waiting for the disk.

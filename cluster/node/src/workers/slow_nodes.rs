@@ -122,7 +122,7 @@ impl SlowNodeDetector {
     }
 
     fn suspected_leader(&self, now: Instant) -> Option<NodeId> {
-        let leader = self.context.group.as_ref()?.view().status.leader?;
+        let leader = self.context.group.view().status.leader?;
         self.context.flow.slow_nodes.suspects_leader(leader, now).then_some(leader)
     }
 
@@ -149,7 +149,7 @@ impl SlowNodeDetector {
     /// A transfer needs a round trip within an election timeout. If the leader is too slow for that, one of its followers campaigns.
     fn depose_slow_leader(&mut self, reports_needed: usize, now: Instant) {
         let since = self.leader_slow_since.take();
-        let Some(group) = &self.context.group else { return };
+        let group = &self.context.group;
         let status = &group.view().status;
         let Some(leader) = status.leader.filter(|leader| self.survey.slow.contains(leader)) else { return };
         let mut reporters = self.context.flow.slow_nodes.reporters(leader, now);
@@ -167,7 +167,7 @@ impl SlowNodeDetector {
     }
 
     async fn resign(&self, successors: &[NodeId]) {
-        let Some(group) = &self.context.group else { return };
+        let group = &self.context.group;
         let status = &group.view().status;
         let successor = successors.iter().find(|node| status.voters.contains(node));
         if let Some(&to) = successor.filter(|_| status.leader == Some(status.node)) {

@@ -159,7 +159,7 @@ impl Served {
         };
         for Database { node, .. } in databases.iter().map(Arc::as_ref) {
             // Tables need the first election. A later one does not stop requests for items, and would fail the check on all nodes at once.
-            let has_leader = node.group().is_some_and(|group| group.view().status.leader.is_some());
+            let has_leader = node.group().view().status.leader.is_some();
             let had_leader = self.has_known_leader.fetch_or(has_leader, Ordering::Relaxed);
             if !(has_leader || had_leader) || node.check_ready(PROBE_TIMEOUT).await.is_err() {
                 return false;

@@ -133,7 +133,7 @@ async fn open(directory: Option<&Path>, name: &str) -> Result<Arc<Database>, Str
         Founding { cluster: ids.next_u64().max(1), members, replication: 1, partitions: 1, follows_nodes: false };
     let node = Node::start_in_group(world, config, Some(&founding)).await;
     let node = node.map_err(|error| format!("cannot open the database {name}: {error}"))?;
-    let group = node.group().expect("it has started in a group");
+    let group = node.group();
     group.campaign();
     let elected = async {
         while group.view().status.leader.is_none() {

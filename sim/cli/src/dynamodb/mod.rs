@@ -35,11 +35,11 @@ use crate::signals::cancel_on_signals;
 use crate::{Failed, named, print, print_as};
 
 const HEALTHY: &str = "name: dynamodb\nabout: Three healthy nodes.\n\
-    cluster: { nodes: 3, replication: 3, metadata: true }\nexpect: { converged: true }";
+    cluster: { nodes: 3, replication: 3 }\nexpect: { converged: true }";
 
 /// A plugin runs each test dozens of times, and its faults need no replicas.
 const SINGLE_NODE: &str = "name: dynamodb\nabout: One healthy node.\n\
-    cluster: { nodes: 1, replication: 1, partitions: 4, metadata: true }\nexpect: { converged: true }";
+    cluster: { nodes: 1, replication: 1, partitions: 4 }\nexpect: { converged: true }";
 
 const PLUGIN_OPTIONS: &str = "For the plugins of test runners";
 
@@ -154,11 +154,6 @@ impl Setting<'_> {
             None if self.arguments.plugin => Scenario::parse("dynamodb", SINGLE_NODE).expect("the scenario is valid"),
             None => Scenario::parse("dynamodb", HEALTHY).expect("the default scenario is valid"),
         };
-        if !plan.cluster.metadata {
-            return Err(Failed::usage(
-                "tables need a metadata group: the scenario must have `cluster: { metadata: true }`",
-            ));
-        }
         Ok(plan)
     }
 

@@ -185,9 +185,6 @@ pub struct Circumstances {
     /// Whether any fault causes a power loss.
     #[doc(hidden)]
     pub loses_power: bool,
-    /// Whether the cluster rebuilds replicas on new disks.
-    #[doc(hidden)]
-    pub fills_disks: bool,
 }
 
 /// A human-readable description of a fault.

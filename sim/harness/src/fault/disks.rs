@@ -39,10 +39,7 @@ const REPLACES: Effects = Effects {
 };
 
 /// Effects of a fault that leaves a node with an empty disk.
-const LOSES_A_DISK: Effects = Effects {
-    damage: |_, circumstances| Some(if circumstances.fills_disks { Damage::Gone } else { Damage::Forgets }),
-    ..REPLACES
-};
+const LOSES_A_DISK: Effects = Effects { damage: |_, _| Some(Damage::Gone), ..REPLACES };
 
 /// Listed in the order used by error messages and random generation.
 pub(super) const DECLARED: &[Declaration] = &[

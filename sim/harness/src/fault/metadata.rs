@@ -15,7 +15,7 @@ pub(super) const DECLARED: &[Declaration] = &[Declaration {
         away and back.",
     form: Form::Value(
         "one of crash_leader, isolate_leader, pause_leader, strand_leader, transfer_leader, new_epoch, drain, \
-         rebalance (requires `metadata: true`)",
+         rebalance",
     ),
     example: "crash_leader",
     read: |given| {

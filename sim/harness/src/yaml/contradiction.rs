@@ -41,8 +41,12 @@ pub enum Contradiction {
     BytesOfNoWrite { kind: &'static str },
     #[error("{kind} is never sent: its weight in the mix is 0")]
     KindAbsent { kind: &'static str },
-    #[error("this requires a metadata group; set `cluster: {{ metadata: true }}`")]
+    #[error("this needs a metadata group, which only a Stormglass cluster has")]
     NoMetadataGroup,
+    #[error("every cluster has a metadata group; remove `metadata: false`")]
+    FixedRing,
+    #[error("cluster version {version} is no longer simulated; set `version: {oldest}`, or remove the key")]
+    VersionTooOld { version: u32, oldest: u32 },
     #[error("a partition needs at least two groups")]
     PartitionOfOneGroup,
     #[error("a group must name at least one node or client")]

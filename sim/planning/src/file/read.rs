@@ -52,7 +52,7 @@ const WORKLOAD: (&[&str], &[&str]) = (
 const CLUSTER_UNUSED: [&str; 4] = ["metadata", "buggify", "version", "upgrades"];
 
 /// A node's defaults, where a scenario's are small to provoke compactions.
-const CLUSTER_DEFAULTS: &str = "{ memtable_bytes: 64MiB, memory_bytes: 256MiB, compaction: leveled, metadata: true }";
+const CLUSTER_DEFAULTS: &str = "{ memtable_bytes: 64MiB, memory_bytes: 256MiB, compaction: leveled }";
 const FRAME: &str = "{ about: A simulation for a report., operator: { backups: false }, expect: { converged: true }, \
                      at_least: { read: 0, write: 0, delete: 0 } }";
 

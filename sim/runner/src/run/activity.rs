@@ -60,10 +60,10 @@ impl Feature {
         ("compaction", Self::Compaction),
     ];
 
-    /// Whether it exists only in a cluster with a metadata group.
-    pub fn needs_group(self) -> bool {
-        use Feature::{Backup, Compaction, Hints, LastWriteWins, Repair, TombstoneGc};
-        !matches!(self, LastWriteWins | Backup | Hints | Repair | TombstoneGc | Compaction)
+    /// Whether a run with only the default keyspace and no operators can have it.
+    pub fn is_basic(self) -> bool {
+        use Feature::{Backup, Compaction, Election, Hints, LastWriteWins, Repair, TombstoneGc};
+        matches!(self, LastWriteWins | Backup | Election | Hints | Repair | TombstoneGc | Compaction)
     }
 }
 
@@ -196,7 +196,7 @@ fn active(cluster: &Cluster, counts: &mut BTreeMap<(NodeId, Feature), u64>) -> B
             (Feature::Repair, count("repair_pages")),
             (Feature::TombstoneGc, count("deletions_purged") + count("cells_reclaimed")),
             (Feature::Compaction, serving.engine_statistics().compactions.jobs),
-            (Feature::Election, serving.group().map_or(0, |group| group.view().status.term)),
+            (Feature::Election, serving.group().view().status.term),
         ];
         for (feature, count) in counters {
             active.extend(counts.insert((node, feature), count).filter(|before| *before < count).map(|_| feature));
@@ -216,14 +216,17 @@ fn sample(cluster: &Cluster, at_micros: u64, skew_max: u64) -> Sample {
     for node in cluster.nodes() {
         let member = cluster.member(node);
         let Some(serving) = member.serving() else { continue };
-        voters.extend(serving.group().map(|group| group.view().status.voters.clone()).filter(|set| !set.is_empty()));
+        let known = serving.group().view().status.voters.clone();
+        if !known.is_empty() {
+            voters.extend([known]);
+        }
         let is_slowed = member.machine.disk().slowed_until_micros() > at_micros;
         if !is_slowed && !member.lock().is_stopping && member.machine.clock().skew_micros().unsigned_abs() <= skew_max {
             running.insert(node, member.machine.starts());
         }
     }
     // A removed node may run on until the operator learns of the removal.
-    let views = cluster.nodes().filter_map(|node| Some(cluster.member(node).serving()?.group()?.view()));
+    let views = cluster.nodes().filter_map(|node| Some(cluster.member(node).serving()?.group().view()));
     if let Some(newest) = views.max_by_key(|view| view.status.applied).filter(|view| view.status.applied > 0) {
         running.retain(|node, _| newest.status.disks.contains_key(node));
     }

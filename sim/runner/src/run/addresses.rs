@@ -64,10 +64,8 @@ pub(super) fn confirm_moves(simulator: &Simulator, cluster: &Cluster) -> Simulat
             own.sleep_micros(20 * LOOK_MICROS).await;
             for (node, machine) in cluster.machines() {
                 let Some(serving) = machine.serving().filter(|_| !machine.lock().is_outside) else { continue };
-                if !serving
-                    .group()
-                    .is_some_and(|group| group.awaited_move().is_some() || group.view().status.cluster == 0)
-                {
+                let group = serving.group();
+                if group.awaited_move().is_none() && group.view().status.cluster != 0 {
                     continue;
                 }
                 // The node's own metadata may be outdated.
@@ -78,7 +76,7 @@ pub(super) fn confirm_moves(simulator: &Simulator, cluster: &Cluster) -> Simulat
                     continue;
                 };
                 let address = machine.address();
-                if address != instead_of || serving.group().is_some_and(|group| group.awaited_move().is_some()) {
+                if address != instead_of || group.awaited_move().is_some() {
                     operator.ask(Command::MoveNode { node: *node, address, instead_of }, own.now_micros() + 1).await;
                 }
             }

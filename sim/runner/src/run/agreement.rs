@@ -40,12 +40,9 @@ impl Watch {
     }
 }
 
-/// Starts sampling, if the cluster has a metadata group.
+/// Starts sampling.
 pub(super) fn watch(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> Watch {
     let watch = Watch::default();
-    if !plan.cluster.metadata {
-        return watch;
-    }
     let zero = simulator.now_micros();
     let (own, world, nodes) = (watch.clone(), simulator.clone(), cluster.clone());
     drop(simulator.spawn(async move {
@@ -62,7 +59,7 @@ pub(super) fn watch(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -
 
 impl Agreement {
     fn look(&mut self, node: NodeId, cluster: &Cluster, at_micros: u64) {
-        let Some(view) = cluster.member(node).serving().and_then(|node| node.group().map(|group| group.view())) else {
+        let Some(view) = cluster.member(node).serving().map(|node| node.group().view()) else {
             return;
         };
         let status = &view.status;

@@ -145,7 +145,7 @@ impl Keeper {
         if meets_first_transaction(&self.simulator, &self.plan) {
             // A later backup would be restored in its place.
             let began = self.simulator.now_micros();
-            if self.back_up().await.is_ok() {
+            if self.back_up_without(&[]).await.is_ok() {
                 self.cluster.activity.note_feature(super::Feature::Backup, began..self.simulator.now_micros());
                 return self;
             }
@@ -165,10 +165,10 @@ impl Keeper {
             // A backup that fails is not repeated; the next one is tried.
             if self.foreign.is_some() && self.rng.chance(1, 3) {
                 self.back_up_with_foreign_node().await;
-            } else if self.plan.cluster.metadata && down.len() < self.clients.len() {
+            } else if down.len() < self.clients.len() {
                 drop(self.back_up_without(&down).await);
             } else {
-                drop(self.back_up().await);
+                drop(self.back_up_without(&[]).await);
             }
             self.cluster.activity.note_feature(super::Feature::Backup, began..self.simulator.now_micros());
         }
@@ -180,13 +180,9 @@ impl Keeper {
         self.clients.insert(node, foreign);
         // With one node there is no member left that could name the cluster.
         if self.clients.len() > 1 {
-            drop(self.back_up().await);
+            drop(self.back_up_without(&[]).await);
         }
         self.foreign = self.clients.insert(node, own);
-    }
-
-    async fn back_up(&mut self) -> Result<u32, String> {
-        if self.plan.cluster.metadata { self.back_up_without(&[]).await } else { self.back_up_fixed_ring().await }
     }
 
     /// Takes the next backup on all nodes except `without`. The error says why it is incomplete.
@@ -211,51 +207,5 @@ impl Keeper {
         self.made.insert(number, Made { began_micros, ended_micros, excluded, coverage, replicas_lost: 0 });
         let failed = made.nodes.iter().find(|(_, state)| !state.failure.is_empty());
         failed.map(|(node, state)| format!("{node}: {}", state.failure)).or(defect).map_or(Ok(number), Err)
-    }
-
-    /// Without a metadata group the placement never changes, and each node makes a backup of its own.
-    async fn back_up_fixed_ring(&mut self) -> Result<u32, String> {
-        let mut last = 0;
-        for (node, client) in &mut self.clients {
-            let state = client.backup(0, TIMEOUT).await.map_err(|failure| format!("{node}: {failure}"))?;
-            last = last.max(state.last).max(state.making);
-        }
-        let (number, began) = (last + 1, self.simulator.now_micros());
-        self.made.insert(number, Made { began_micros: began - self.zero, ..Made::default() });
-        let mut making = BTreeSet::new();
-        let mut failed = None;
-        for (node, client) in &mut self.clients {
-            match client.backup(number, TIMEOUT).await {
-                Ok(_) => drop(making.insert(*node)),
-                Err(failure) => failed = Some(format!("{node} did not start a backup: {failure}")),
-            }
-        }
-        while let Some(node) = making.first().copied() {
-            self.simulator.sleep_micros(LOOK_MICROS).await;
-            let state = self.clients.get_mut(&node).expect("the client was created earlier").backup(0, TIMEOUT).await;
-            let trouble = match state {
-                Ok(state) if state.making == number => match self.simulator.now_micros() < began + MAKING_MICROS {
-                    true => continue,
-                    false => "timed out".to_string(),
-                },
-                Ok(state) if !state.failure.is_empty() => state.failure,
-                // A node that restarted meanwhile has forgotten the backup.
-                Ok(state) if state.last < number => "backup not found".to_string(),
-                Ok(_) => String::new(),
-                Err(failure) => failure.to_string(),
-            };
-            making.remove(&node);
-            if !trouble.is_empty() {
-                failed = Some(format!("backup {number} failed on {node}: {trouble}"));
-            }
-        }
-        match failed {
-            Some(failed) => Err(failed),
-            None => {
-                let ended = self.simulator.now_micros() - self.zero;
-                self.made.entry(number).or_default().ended_micros = Some(ended);
-                Ok(number)
-            }
-        }
     }
 }

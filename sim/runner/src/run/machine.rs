@@ -107,6 +107,8 @@ pub(super) struct Machine {
 
 impl Machine {
     pub(super) fn new(machine: SimulatedNode, config: NodeConfig, membership: Membership, gc_grace: Duration) -> Self {
+        // No consensus protocol of Raft's family survives a disk that silently loses synced writes.
+        machine.disk().protect(&config.data.join(cluster::metadata::FOLDER));
         let slot = Slot { is_outside: membership == Membership::Join, ..Slot::default() };
         Self { machine, config, membership, gc_grace, slot: Arc::new(Mutex::new(slot)) }
     }
@@ -115,11 +117,6 @@ impl Machine {
     pub(super) fn twin(&self, machine: SimulatedNode, address: String) -> Self {
         let slot = Slot { address: Some(address), ..Slot::default() };
         Self { machine, slot: Arc::new(Mutex::new(slot)), ..self.clone() }
-    }
-
-    /// This machine, if its static member list is to become a metadata group.
-    pub(super) fn in_new_group(&self) -> Self {
-        Self { membership: Membership::Bootstrap(BTreeMap::new()), ..self.clone() }
     }
 
     /// Where its next process listens.
@@ -270,9 +267,9 @@ impl Machine {
 
     /// What the node knows of the metadata group, for the report of a failure.
     pub(super) fn describe(&self, node: NodeId) -> String {
-        let view = self.serving().and_then(|serving| Some(serving.group()?.view()));
+        let view = self.serving().map(|serving| serving.group().view());
         let Some(view) = view else {
-            return self.trouble(node).unwrap_or_else(|| format!("{node} has no metadata group"));
+            return self.trouble(node).unwrap_or_else(|| format!("{node} does not serve"));
         };
         let GroupStatus { role, term, applied, last, voters, learners, stopped, .. } = &view.status;
         let names = |nodes: &[NodeId]| nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");

@@ -1,34 +1,36 @@
 //! Starts a simulated node.
-//! It bootstraps a cluster, joins one, or has fixed members.
+//! It bootstraps a cluster, or joins one.
 
 use std::collections::BTreeMap;
 
 use cluster::config::NodeConfig;
+use cluster::metadata::CLUSTER_VERSION;
 use cluster::node::{Node, StartError};
 use cluster::world::NodeId;
 use stormglass_runtime::NodeWorld;
 
+use crate::scenario::Scenario;
+
 /// How a node discovers its cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Membership {
-    /// Static membership.
-    Fixed,
-    /// The configured nodes bootstrap a cluster in these zones, and its metadata Raft group then manages placement.
-    Bootstrap(BTreeMap<NodeId, String>),
-    /// Like `Bootstrap`, at a cluster version from 2 to `metadata::CLUSTER_VERSION`. `Command::Rules` upgrades it, once every member has
-    /// started; until then it is rejected. It may skip versions.
-    BootstrapAt(BTreeMap<NodeId, String>, u32),
+    /// The configured nodes bootstrap a cluster in these zones, at this cluster version.
+    Bootstrap { zones: BTreeMap<NodeId, String>, version: u32 },
     /// The node is added to an existing cluster.
     Join,
 }
 
 impl Membership {
+    /// That of the nodes which a scenario starts with.
+    pub(crate) fn of_founders(scenario: &Scenario) -> Self {
+        let version = scenario.version.as_ref().map_or(CLUSTER_VERSION, |version| version.start);
+        Self::Bootstrap { zones: scenario.zones.clone(), version }
+    }
+
     /// Opens a node in the process of `world`.
     pub(crate) async fn start(self, world: NodeWorld, config: NodeConfig) -> Result<Node<NodeWorld>, StartError> {
         match self {
-            Self::Fixed => Node::start(world, config).await,
-            Self::Bootstrap(zones) => Node::start_in_zones(world, config, zones).await,
-            Self::BootstrapAt(zones, version) => Node::start_at_version(world, config, zones, version).await,
+            Self::Bootstrap { zones, version } => Node::start_at_version(world, config, zones, version).await,
             Self::Join => Node::start_in_group(world, config, None).await,
         }
     }

@@ -209,7 +209,7 @@ struct Observed {
     buggified: BTreeMap<&'static str, u64>,
     recoveries: Recoveries,
     writes: EngineWrites,
-    /// Observations of the metadata Raft group; empty without one.
+    /// Observations of the metadata Raft group.
     agreement: Agreement,
     /// Keys whose replicas differed after anti-entropy repair, before any final read.
     unhealed: u64,

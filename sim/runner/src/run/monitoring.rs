@@ -322,7 +322,7 @@ impl Questioner {
             other != node && self.cuts.iter().any(|cut| cut.stands_between(node, other, noticed))
         };
         let able = self.cluster.nodes().filter(|other| !down.contains(other) && !is_cut(*other)).collect();
-        let placement = serving.group().map_or_else(|| self.cluster.placement(), |group| group.placement());
+        let placement = serving.group().placement();
         if !placement.is_moving() && placement.epoch() > 0 && lacks_quorum(&placement, &able) {
             let able = able.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
             self.wrong(format!(

@@ -1,7 +1,7 @@
 //! The cluster of a run: simulated machines configured from the plan, each running the production node code.
 //!
 //! ```text
-//!   machine n1 ── process ──▶ Node::start (recovery) ──▶ serving, seen through its slot ── crash ──▶ slot empty
+//!   machine n1 ── process ──▶ Node (recovery) ──▶ serving, seen through its slot ── crash ──▶ slot empty
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -98,7 +98,7 @@ impl Cluster {
         for node in plan.cluster.nodes().chain(newcomer) {
             let machine = simulator.node(node, settings(plan, node));
             let mut config = NodeConfig { replication, follows_nodes, ..config(plan, node) };
-            let membership = if newcomer == Some(node) { Membership::Join } else { super::upgrades::membership(plan) };
+            let membership = if newcomer == Some(node) { Membership::Join } else { Membership::of_founders(plan) };
             if membership == Membership::Join {
                 config.nodes = BTreeMap::from([(node, address(node, 0))]);
             }
@@ -119,7 +119,7 @@ impl Cluster {
             scenario::Survival::Nothing => Survival::Nothing,
             scenario::Survival::Everything => Survival::Everything,
         };
-        let synced = Circumstances { is_volatile: false, loses_power: true, fills_disks: false };
+        let synced = Circumstances { is_volatile: false, loses_power: true };
         let released = workloads::of(plan).create_keyspace(plan).into_iter().chain(cold::create_keyspaces(plan));
         let mut keyspaces: Vec<Command> =
             released.map(Command::from).chain(models::create_keyspaces(simulator, plan)).collect();
@@ -151,7 +151,7 @@ impl Cluster {
         cluster.nodes().for_each(|node| cluster.member(node).start());
         let deadline = simulator.now_micros() + START_MICROS;
         let failures = cluster.wait_until_serving(simulator, deadline).await;
-        while plan.cluster.metadata && cluster.metadata_leader().is_none() && simulator.now_micros() < deadline {
+        while cluster.metadata_leader().is_none() && simulator.now_micros() < deadline {
             simulator.sleep_micros(LOOK_MICROS).await;
         }
         for create in keyspaces {
@@ -193,7 +193,7 @@ impl Cluster {
 
     /// The newest placement known to any serving node; `None` if no metadata group has published one.
     pub(super) fn newest(&self) -> Option<Arc<Placement>> {
-        let known = self.members.values().filter_map(|member| Some(member.serving()?.group()?.placement()));
+        let known = self.members.values().filter_map(|member| Some(member.serving()?.group().placement()));
         known.max_by_key(|placement| placement.epoch()).filter(|known| known.epoch() > 0)
     }
 
@@ -252,7 +252,7 @@ impl Cluster {
 
     /// The metadata leader with the highest term.
     pub(super) fn metadata_leader(&self) -> Option<NodeId> {
-        let views = self.members.iter().filter_map(|(node, member)| Some((*node, member.serving()?.group()?.view())));
+        let views = self.members.iter().filter_map(|(node, member)| Some((*node, member.serving()?.group().view())));
         let leaders = views.filter(|(_, view)| view.status.role == "leader");
         leaders.max_by_key(|(_, view)| view.status.term).map(|(node, _)| node)
     }
@@ -273,7 +273,7 @@ impl Cluster {
     ) -> Option<Result<Answer, Error>> {
         let (node, serving) = self.operator_node()?;
         let judged = self.judge.at(node).begin(&Box::new(request.clone()).into(), Some(ClientId(client)), patience);
-        let answer = self.unless_it_dies(serving.group()?.execute(request, (client, 1), patience), patience).await?;
+        let answer = self.unless_it_dies(serving.group().execute(request, (client, 1), patience), patience).await?;
         judged.end(answer.clone().map(Reply::Metadata).as_ref());
         Some(answer)
     }

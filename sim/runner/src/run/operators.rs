@@ -54,7 +54,7 @@ fn has_operators(plan: &Scenario) -> bool {
     let asks_nothing = OperationKind::ALL.iter().all(|kind| plan.at_least.of(*kind) == 0);
     // Large values cost run time mostly through copying, and a move copies them all.
     let is_light = plan.workload.value_bytes_most <= VALUE_BYTES_MAX;
-    plan.cluster.metadata && plan.cluster.buggify && plan.workload.operations.is_empty() && asks_nothing && is_light
+    plan.cluster.buggify && plan.workload.operations.is_empty() && asks_nothing && is_light
 }
 
 /// What the operators of a run do.
@@ -258,8 +258,7 @@ impl Shift<'_> {
     async fn kill_when_it_hears(&self, node: NodeId, epoch: u64, after_micros: u64) {
         let deadline = self.simulator.now_micros() + FILLED_MICROS / 2;
         let serving = self.cluster.member(node).serving();
-        let has_heard =
-            || serving.as_ref().and_then(|node| node.group()).is_none_or(|own| own.placement().epoch() > epoch);
+        let has_heard = || serving.as_ref().is_none_or(|node| node.group().placement().epoch() > epoch);
         while !has_heard() && self.simulator.now_micros() < deadline {
             self.simulator.sleep_micros(100).await;
         }

@@ -171,7 +171,7 @@ pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scen
 
 /// How far the members of the metadata group have applied its log.
 fn applied_indexes(cluster: &Cluster) -> BTreeSet<u64> {
-    cluster.nodes().filter_map(|node| Some(cluster.member(node).serving()?.group()?.view().status.applied)).collect()
+    cluster.nodes().filter_map(|node| Some(cluster.member(node).serving()?.group().view().status.applied)).collect()
 }
 
 /// The first error of each node, annotated with the number of further errors.

@@ -85,7 +85,7 @@ fn compaction(plan: &Scenario, node: NodeId) -> Strategy {
 /// rebalancing handles two different factors.
 pub(super) fn replication_of_others(simulator: &Simulator, plan: &Scenario) -> usize {
     let mut rng = simulator.rng("replication of others");
-    let may_differ = plan.cluster.buggify && plan.cluster.metadata && !workloads::of(plan).keyspace().is_empty();
+    let may_differ = plan.cluster.buggify && !workloads::of(plan).keyspace().is_empty();
     match may_differ && rng.chance(1, 2) {
         true => 1 + rng.below(u64::from(plan.cluster.node_count)) as usize,
         false => usize::from(plan.cluster.replication),
@@ -102,7 +102,7 @@ pub(super) fn config(plan: &Scenario, node: NodeId) -> NodeConfig {
     NodeConfig {
         node,
         data: PathBuf::from(DATA),
-        is_in_group: plan.cluster.metadata,
+        is_in_group: true,
         nodes: plan.cluster.nodes().map(|node| (node, address(node, 0))).collect(),
         replication: usize::from(plan.cluster.replication),
         follows_nodes: false,

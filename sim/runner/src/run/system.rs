@@ -33,7 +33,7 @@ pub struct Stormglass;
 
 /// The default scenario, for a cluster of this size.
 fn plan(nodes: usize) -> Scenario {
-    let cluster = format!("cluster: {{ nodes: {nodes}, replication: 3, metadata: true }}");
+    let cluster = format!("cluster: {{ nodes: {nodes}, replication: 3 }}");
     let text = format!("name: system\nabout: The defaults.\n{cluster}\nexpect: {{ converged: true }}");
     Scenario::parse("system", &text).expect("the defaults are valid for three nodes or more")
 }

@@ -77,7 +77,7 @@ pub(super) async fn finish(
 fn is_group_lost(cluster: &Cluster, corrupt: &[NodeId]) -> bool {
     let newest =
         cluster.nodes().filter_map(|node| status(cluster, node)).max_by_key(|status| (status.term, status.last));
-    let outgoing = newest.as_ref().and_then(|it| Some(cluster.member(it.node).serving()?.group()?.outgoing_voters()));
+    let outgoing = newest.as_ref().and_then(|it| Some(cluster.member(it.node).serving()?.group().outgoing_voters()));
     let (voters, placement) = (newest.map(|status| status.voters).unwrap_or_default(), cluster.placement());
     let is_new = |it: GroupStatus| {
         it.cluster == 0 || (cluster.metadata_leader().is_none() && placement.is_filling(it.node, it.disk))
@@ -123,7 +123,7 @@ async fn give_up_corrupt_blocks(cluster: &Cluster) -> bool {
 }
 
 fn status(cluster: &Cluster, node: NodeId) -> Option<GroupStatus> {
-    Some(cluster.member(node).serving()?.group()?.view().status.clone())
+    Some(cluster.member(node).serving()?.group().view().status.clone())
 }
 
 /// Whether a node refuses to start, or has left the metadata group, because of a corrupt file.
@@ -158,7 +158,7 @@ fn unfinished(cluster: &Cluster) -> Vec<String> {
     let serving = cluster.machines().iter().filter_map(|(node, machine)| Some((node, machine.serving()?)));
     let filling = serving.filter_map(|(node, serving)| match (serving.filling(), serving.group()) {
         (Some(progress), _) => Some(format!("the rebuild of {node} did not finish: {progress}")),
-        (None, Some(group)) if group.placement().epoch() == 0 => {
+        (None, group) if group.placement().epoch() == 0 => {
             // Its request may be at the end of a backlog, which a slow voter takes minutes to store.
             let applied = cluster.nodes().filter_map(|node| status(cluster, node)).map(|status| status.applied).max();
             Some(format!("{node} was not readmitted with its new disk by entry {}", applied.unwrap_or(0)))

@@ -1,7 +1,7 @@
 //! Starts a cluster at the scenario's version, and upgrades it while the workload runs.
 //!
 //! ```text
-//!   bootstrap at 2 ─▶ at the time of each upgrade, ask for its version until that is committed
+//!   bootstrap at 5 ─▶ at the time of each upgrade, ask for its version until that is committed
 //! ```
 //!
 //! Faults may delay an upgrade beyond the workload. It must then complete once they are healed.
@@ -11,7 +11,6 @@ use engine::world::TaskHandle as _;
 use reports::facts::{ExpectationFact, Held};
 
 use super::members::Operator;
-use super::membership::Membership;
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::{Scenario, VersionPlan};
 use crate::world::{SimulatedTask, Simulator};
@@ -21,16 +20,6 @@ const VERSION_DOCUMENT: &str = "rules";
 
 /// How long a healed cluster may take for the remaining upgrades.
 const HEALED_MICROS: u64 = 30_000_000;
-
-/// How the scenario's configured nodes find their cluster.
-pub(super) fn membership(scenario: &Scenario) -> Membership {
-    let zones = scenario.zones.clone();
-    match &scenario.version {
-        _ if !scenario.cluster.metadata => Membership::Fixed,
-        Some(version) => Membership::BootstrapAt(zones, version.start),
-        None => Membership::Bootstrap(zones),
-    }
-}
 
 /// The upgrades of a run.
 pub(super) struct Upgrades {

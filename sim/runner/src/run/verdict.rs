@@ -99,7 +99,7 @@ fn judge_findings(plan: &Scenario, observed: &Observed, index: &Index<'_>, found
     expectations.extend(found.balance.as_ref().map(ledger::fact));
     expectations.push(sound(&found));
     expectations.push(patient(&found));
-    expectations.extend(plan.cluster.metadata.then(|| agree(observed)));
+    expectations.push(agree(observed));
     let is_damaged = !budget::damaged(observed).is_empty();
     expectations.extend(plan.version.iter().map(|plan| upgrades::judge(plan, observed.cluster_version, is_damaged)));
     expectations.push(rest(observed, &found.convergence));

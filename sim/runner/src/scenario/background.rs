@@ -121,7 +121,7 @@ impl OperatorPlan {
     /// A restore needs the nodes as the workload left them, and without synced writes a rollback looks like a power loss.
     pub(crate) fn allows_disasters(self, cluster: &ClusterPlan) -> bool {
         let is_durable = cluster.durability == Durability::Always;
-        cluster.metadata && cluster.node_count >= 3 && is_durable && self.backups == Some(false) && !self.access
+        cluster.node_count >= 3 && is_durable && self.backups == Some(false) && !self.access
     }
 
     /// Whether frames are routed by address instead of by identity.
@@ -138,7 +138,7 @@ mod tests {
     #[test]
     fn the_keys_are_read_and_written() {
         let scenario = accepted(
-            "cluster: { metadata: true, buggify: true, gc_grace: 5s }\nbuggify_sites: [a replica answers late]\n\
+            "cluster: { buggify: true, gc_grace: 5s }\nbuggify_sites: [a replica answers late]\n\
              keyspaces: [{ kind: wide }, { kind: lww, replication: 1 }]\noperator: { backups: true, accepts_loss: true }\n\
              models: [cells, keys]\ncomponents: [raft, engine]",
         );
@@ -159,18 +159,11 @@ mod tests {
             ("cluster: { gc_grace: 1s }", "four times"),
             ("buggify_sites: []", "buggify: true"),
             ("cluster: { buggify: true }\nbuggify_sites: [a replica answers lat]", "a replica answers late"),
-            ("cluster: { metadata: false }\nkeyspaces: [{ kind: lww }]", "metadata group"),
-            ("cluster: { metadata: true }\nkeyspaces: [{ kind: lww, replication: 4 }]", "exceeds the node count"),
-            ("cluster: { metadata: true }\nkeyspaces: [{ replication: 1 }]", "kind"),
-            ("cluster: { metadata: true }\noperator: { foreign_node: true }", "backups: true"),
-            ("cluster: { metadata: false }\nmodels: [keys]", "metadata group"),
+            ("keyspaces: [{ kind: lww, replication: 4 }]", "exceeds the node count"),
+            ("keyspaces: [{ replication: 1 }]", "kind"),
+            ("operator: { foreign_node: true }", "backups: true"),
             ("components: [paxos]", "engine"),
-            ("cluster: { metadata: false }\noperator: { clone: true }", "metadata group"),
-            (
-                "cluster: { metadata: true, nodes: 2, replication: 1 }\noperator: { swap_addresses: true }",
-                "three nodes",
-            ),
-            ("cluster: { metadata: false }\noperator: { accepts_loss: true }", "metadata group"),
+            ("cluster: { nodes: 2, replication: 1 }\noperator: { swap_addresses: true }", "three nodes"),
         ] {
             refused(lines, reason);
         }

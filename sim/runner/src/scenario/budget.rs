@@ -1,11 +1,10 @@
 //! The fault budget: which replicas a plan's faults may damage, and which guarantees still hold.
 //!
 //! ```text
-//!   a replica  forgets   wiped, restored from an old backup, a lying sync plus a power loss, a lost or corrupt WAL tail:
+//!   a replica  forgets   restored from an old backup, a lying sync plus a power loss, a lost or corrupt WAL tail:
 //!                        it answers, possibly with data older than it acknowledged
 //!              refuses   a corrupt table: the checksum fails, and the replica returns an error
-//!              is gone   wiped, in a cluster with a metadata Raft group: it is rebuilt before it serves, and loses nothing
-//!                        as long as the other replicas have all the data
+//!              is gone   wiped: it is rebuilt before it serves, and loses nothing as long as the other replicas have all the data
 //!
 //!   N replicas, D of them damaged, F of those forgetful; writes wait for W, reads for R
 //!   no lost writes          D < W                  an acknowledging replica still has the write
@@ -80,7 +79,7 @@ impl Budget {
 /// Whether operators may change the placement during the run.
 fn may_move_data(plan: &Scenario) -> bool {
     let moves = |fault: &Fault| matches!(fault, Fault::Metadata(MetadataFault::Drain | MetadataFault::Rebalance));
-    plan.cluster.metadata && (plan.cluster.buggify || plan.faults.iter().any(|fault| moves(&fault.action)))
+    plan.cluster.buggify || plan.faults.iter().any(|fault| moves(&fault.action))
 }
 
 /// Records damage to a node, keeping the more severe kind.
@@ -96,7 +95,6 @@ pub(crate) fn damage(plan: &Scenario, action: &Fault) -> Option<Damage> {
         is_volatile: plan.cluster.durability != Durability::Always,
         // A wipe cuts the power only to a disk that it empties anyway.
         loses_power: actions().any(|action| action.takes_power() && !matches!(action, Fault::Wipe { .. })),
-        fills_disks: plan.cluster.metadata,
     })
 }
 
@@ -248,7 +246,6 @@ mod tests {
     #[test]
     fn a_new_disk_forgets_nothing_where_it_is_filled_first() {
         promises("faults: [{ at: 1s, wipe: { node: n1 } }]", true, true, true);
-        promises("cluster: { metadata: false }\nfaults: [{ at: 1s, wipe: { node: n1 } }]", true, false, true);
     }
 
     #[test]

@@ -51,7 +51,6 @@ pub use plan::{ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPla
 pub use stormglass_harness::errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
 #[doc(hidden)]
 pub use stormglass_harness::schedule::Occurrence;
-pub(crate) use version::OLDEST_CLUSTER_VERSION;
 #[doc(hidden)]
 pub use version::{Upgrade, VersionPlan};
 pub use workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, Window, near_node};

@@ -110,8 +110,6 @@ pub struct ClusterPlan {
     pub compaction: Compaction,
     /// What orders the writes of the workload's keyspace.
     pub order: WriteOrder,
-    /// Whether a metadata Raft group manages placement. Otherwise placement is static.
-    pub metadata: bool,
     /// Whether buggify is on: nodes take legal but unusual paths at sites and times chosen by the seed.
     pub buggify: bool,
 }

@@ -11,10 +11,9 @@
 //!                wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144,
 //!                compaction: mixed | leveled | tiered | lazy_leveled,
 //!                order: quorum | clock,               # of the writes at a majority; `clock` requires `target: keyspace`
-//!                metadata: true,                      # false: a fixed ring without a metadata group, which `serve` never runs
-//!                zones: { n1: eu/a, n2: us/a },       # zone a of data centre eu, ...; requires `metadata`
+//!                zones: { n1: eu/a, n2: us/a },       # zone a of data centre eu, ...
 //!                buggify: false,                                           # true: nodes take legal but unusual paths
-//!                version: 2, upgrades: [{ at: 3s, to: 4 }],                # by default the latest version; requires `metadata`
+//!                version: 5, upgrades: [{ at: 3s, to: 6 }],                # by default the latest version
 //!                gc_grace: 1h }                                            # with buggify, 4s for one seed in four
 //! buggify_sites: [a replica answers late]                                  # by default the seed picks one site in four
 //! keyspaces:   [{ kind: lww | siblings | linearizable | document | wide, replication: 3 }]     # additional cold keyspaces
@@ -30,7 +29,7 @@
 //!                read_by: get | scan, read_all_one_in: 4, burst: 1, races: false,
 //!                remembers: false,                         # true: session tokens; a client never reads older than it has seen
 //!                target: rows | keyspace | defaults | carts | cells | registers | documents | settings,
-//!                                              # all but `rows` require `metadata`. keyspace: rows of a new keyspace; defaults: the same,
+//!                                              # keyspace: rows of a new keyspace; defaults: the same,
 //!                                              # at the keyspace's changing default levels, never below `consistency`; carts: sets stored
 //!                                              # as siblings; cells: wide rows; registers: linearizable rows with compare-and-set;
 //!                                              # documents: indexed linearizable documents; settings: values in the metadata group

@@ -225,7 +225,6 @@ fn cluster(
         memory_bytes,
         compaction,
         order,
-        metadata,
         buggify,
     } = cluster;
     let compaction = match compaction {
@@ -250,7 +249,6 @@ fn cluster(
         field("memtable_bytes", memtable_bytes),
         field("memory_bytes", memory_bytes),
         field("compaction", compaction),
-        field("metadata", metadata),
         field("buggify", buggify),
     ];
     if *order == cluster::metadata::WriteOrder::Clock {

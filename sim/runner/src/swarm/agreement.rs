@@ -1,7 +1,7 @@
-//! Chooses the keyspace kind and whether the cluster has a metadata Raft group.
+//! Chooses the keyspace kind, and keeps the faults within what the metadata group survives.
 //!
-//! A group survives crashes, and one lost or corrupt disk at a time. No consensus protocol of this family survives a disk that silently
-//! loses acknowledged writes, so such faults are removed here.
+//! A group survives crashes, and one lost or corrupt disk at a time. Faults that silently lose synced writes spare its files. They
+//! break what consensus on rows promises too, so only a plan with nothing but the default keyspace keeps them.
 
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
@@ -25,14 +25,10 @@ pub(super) const RECORDING_MICROS: u64 = 3_000_000;
 /// Time for an undisturbed group to get a voter back that has lost its disk.
 pub(super) const REBUILD_MICROS: u64 = 8_000_000;
 
-/// Gives most plans a metadata group, as production has, and chooses the kind of keyspace.
+/// Chooses the kind of keyspace, and adds faults of the metadata group.
 pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
-    // With static membership, a wiped disk is indistinguishable from a new cluster.
-    let needs_group = plan.cluster.node_count >= 3 && plan.faults.iter().any(|fault| fault.action.loses_a_disk());
-    // The fixed rings are mostly for the disk faults that a group cannot survive.
-    let is_damaged = plan.faults.iter().any(|fault| damage(plan, &fault.action).is_some());
-    if !needs_group && rng.chance(if is_damaged { 20 } else { 1 }, 30) {
-        return;
+    if has_silent_damage(plan) && rng.chance(2, 3) {
+        return set_target(plan, WorkloadKind::Rows);
     }
     let target = if rng.chance(1, 2) { WorkloadKind::Rows } else { one_of(rng, WorkloadKind::ALL).1 };
     set_target(plan, target);
@@ -67,10 +63,10 @@ fn draw_metadata_faults(plan: &mut Scenario, rng: &mut Rng) {
     }
 }
 
-/// Gives a plan a metadata group and this kind of workload, and adapts the settings that the kind does not support.
+/// Gives a plan this kind of workload, and adapts the settings that the kind does not support.
 pub(super) fn set_target(plan: &mut Scenario, target: WorkloadKind) {
     use WorkloadKind::{Carts, Cells, Documents, Registers, Settings};
-    (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
+    plan.cluster.durability = Durability::Always;
     // Only Raft is under test: buggify makes log compaction, snapshot transfer and state comparison frequent.
     plan.cluster.buggify |= target == Settings;
     let workload = &mut plan.workload;
@@ -116,13 +112,13 @@ fn power_loss_at_a_sync(plan: &Scenario, rng: &mut Rng) -> FaultEntry {
     FaultEntry { times: Start::When(trigger), lasts: None, action, is_on_leader: false }
 }
 
-/// Lets some clusters with a group acknowledge writes before they are synced.
+/// Lets some clusters acknowledge writes before they are synced.
 pub(super) fn relax_durability(plan: &mut Scenario, rng: &mut Rng) {
     // These workloads have checks of their own that allow no loss.
     let is_strict = matches!(plan.workload.target, WorkloadKind::Settings | WorkloadKind::Documents);
     // The fault budget cannot tell which node this fault will hit.
     let crashes_leader = plan.faults.iter().any(|fault| fault.action == Fault::Metadata(MetadataFault::CrashLeader));
-    if plan.cluster.metadata && !is_strict && !crashes_leader && rng.chance(1, 5) {
+    if !is_strict && !crashes_leader && rng.chance(1, 5) {
         let interval = Durability::Interval { micros: one_of(rng, &[1_000, 10_000, 200_000]) };
         plan.cluster.durability = one_of(rng, &[interval, Durability::None]);
     }
@@ -146,14 +142,42 @@ pub(super) fn is_recognisably_old_copy(plan: &Scenario, fault: &FaultEntry) -> b
         _ => return false,
     };
     let is_later = |other: &FaultEntry| matches!(other.times, Start::At { micros } if micros > recorded);
-    plan.cluster.metadata && micros > taken_micros && others.iter().all(is_later)
+    micros > taken_micros && others.iter().all(is_later)
+}
+
+/// Whether a fault damages rows in a way that no rebuild repairs.
+fn is_silent_damage(plan: &Scenario, action: &Fault) -> bool {
+    let is_repaired = action.replaces_a_disk() || matches!(action, Fault::BitRot { file: Some(FileKind::Table), .. });
+    let is_of_disk = !matches!(action, Fault::Crash { .. } | Fault::Metadata(_));
+    is_of_disk && !is_repaired && damage(plan, action).is_some()
+}
+
+fn has_silent_damage(plan: &Scenario) -> bool {
+    plan.faults.iter().any(|fault| is_silent_damage(plan, &fault.action))
+}
+
+/// Leaves out what would rule out the silent damage of a plan for the default keyspace.
+pub(super) fn make_room_for_silent_damage(plan: &mut Scenario) {
+    if plan.workload.target == WorkloadKind::Rows && has_silent_damage(plan) {
+        plan.keyspaces.clear();
+        plan.models.clear();
+        plan.operator.access = false;
+        plan.operator.skips_chores = plan.cluster.buggify;
+    }
+}
+
+/// Whether a plan has only the default keyspace, and nobody changes its placement.
+fn is_basic(plan: &Scenario) -> bool {
+    let has_chores = plan.cluster.buggify && !plan.operator.skips_chores;
+    let changes_metadata = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Metadata(_)));
+    let has_other_keyspaces = !plan.keyspaces.is_empty() || !plan.models.is_empty();
+    let has_operators = has_chores || plan.operator.access || plan.operator.joins_micros.is_some();
+    plan.workload.target == WorkloadKind::Rows && !has_other_keyspaces && !has_operators && !changes_metadata
 }
 
 /// Removes the faults that a Raft group cannot survive.
 pub(super) fn keep_to_what_a_group_bears(plan: &mut Scenario) {
-    if !plan.cluster.metadata {
-        return;
-    }
+    let is_basic = is_basic(plan);
     // A fault's damage depends on the other faults: a lying sync is harmless without a power loss.
     let (mut drawn, mut may_lose_a_disk) = (plan.clone(), plan.cluster.node_count >= 3);
     // The metadata log is always synced, whatever the durability of rows.
@@ -173,10 +197,15 @@ pub(super) fn keep_to_what_a_group_bears(plan: &mut Scenario) {
         if damage(&drawn, &fault.action).is_none() {
             return true;
         }
+        let is_borne = is_basic && is_silent_damage(&drawn, &fault.action);
+        // A single node has no majority to keep.
+        if is_borne && drawn.cluster.node_count == 1 {
+            return true;
+        }
         let named =
             Some(fault.action.victims()).filter(|victims| matches!(victims, Victims::One(NodeChoice::Named(_))));
         let is_same_disk = named.is_some() && named == damaged;
-        let stays = is_repairable && (may_lose_a_disk || is_same_disk);
+        let stays = (is_repairable || (is_borne && named.is_some())) && (may_lose_a_disk || is_same_disk);
         if stays && !is_same_disk {
             (may_lose_a_disk, damaged) = (are_apart, named);
         }
@@ -189,17 +218,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sync_lies_to_no_group_that_loses_power_later() {
-        let lie = "{ at: 1s, lying_sync: { node: n1 } }";
-        let left = |faults: &str| {
+    fn only_one_disk_of_a_basic_plan_loses_synced_writes() {
+        let lie = |node| format!("{{ at: 1s, lying_sync: {{ node: {node} }} }}");
+        let left = |target: &str, faults: &[&str]| {
+            let faults = faults.join(", ");
             let text = format!(
-                "name: a\nabout: b\ncluster: {{ metadata: true }}\nfaults: [{faults}]\nexpect: {{ lost_writes: 0 }}\n"
+                "name: a\nabout: b\nworkload: {{ target: {target} }}\nfaults: [{faults}]\nexpect: {{ lost_writes: 0 }}\n"
             );
             let mut plan = crate::scenario::Scenario::parse("x.yaml", &text).expect("a plan");
             keep_to_what_a_group_bears(&mut plan);
             plan.faults.len()
         };
-        assert_eq!(left(lie), 1);
-        assert_eq!(left(&format!("{lie}, {{ at: 2s, metadata: crash_leader }}")), 1);
+        let crash = "{ at: 2s, crash: { node: all } }";
+        assert_eq!(left("registers", &[&lie("n1")]), 1, "it is harmless without a power loss");
+        assert_eq!(left("registers", &[&lie("n1"), crash]), 1);
+        assert_eq!(left("rows", &[&lie("n1"), "{ at: 2s, metadata: crash_leader }"]), 1);
+        assert_eq!(left("rows", &[&lie("n1"), crash]), 2);
+        assert_eq!(left("rows", &[&lie("n1"), &lie("n2"), crash]), 2);
     }
 }

@@ -28,21 +28,20 @@ pub(super) fn draw(plan: &mut Scenario, rng: &Rng) {
     let purges = plan.cluster.coordinator_timeout_micros * 4 <= SHORT_GC_GRACE_MICROS && rng.fork("gc").chance(3, 4);
     let keyspaces = cold_keyspaces(plan, &mut rng.fork("keyspaces"));
     let mut backups = rng.fork("backups");
-    let has_group = plan.cluster.metadata;
     plan.gc_grace_micros.get_or_insert(if purges { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS });
     plan.keyspaces.extend(keyspaces);
     plan.models.extend(DataModel::ALL.iter().filter(|(name, _)| rng.fork(name).chance(1, 2)).map(|(_, model)| model));
     plan.operator.reopens = true;
-    plan.operator.access = has_group && rng.fork("access").chance(1, 6);
+    plan.operator.access = rng.fork("access").chance(1, 6);
     let backs_up = *plan.operator.backups.get_or_insert(backups.chance(1, 3));
-    plan.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
+    plan.operator.foreign_node = backs_up && backups.chance(1, 8);
     let chosen = plan.buggify_sites.take().unwrap_or_default();
     draw_sites(plan, &rng.fork("sites"));
     if let Some(sites) = &mut plan.buggify_sites {
         sites.extend(chosen);
     }
     let loses_disks = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
-    plan.operator.accepts_loss |= has_group && loses_disks && rng.fork("loss").chance(3, 4);
+    plan.operator.accepts_loss |= loses_disks && rng.fork("loss").chance(3, 4);
 }
 
 /// Whether the workload leaves a cluster that is fit for disasters, and whose members reach an empty founder while it listens.
@@ -67,9 +66,6 @@ pub(super) fn draw_sites(plan: &mut Scenario, rng: &Rng) {
 }
 
 fn cold_keyspaces(plan: &Scenario, rng: &mut Rng) -> Vec<ColdKeyspace> {
-    if !plan.cluster.metadata {
-        return Vec::new();
-    }
     // The only replica of a corrupt block waits for `scrub --accept-loss`, which the simulated operator runs only to unblock a rebuild.
     let factors: &[u16] = if has_bit_rot(plan) { &[2, 3, 3, 5] } else { &[1, 1, 2, 3, 3, 5] };
     let count = one_of(rng, &[0, 0, 1, 1, 2, 3]);

@@ -22,7 +22,6 @@ pub(super) fn draw(seed: u64, component: Component, rng: &Rng) -> Scenario {
     plan.workload.operations_per_second = 30;
     plan.cluster.memtable_bytes = 64 << 10;
     agreement::set_target(&mut plan, WorkloadKind::Rows);
-    plan.cluster.metadata = false;
     plan.clocks.clear();
     plan.components.insert(component);
     small::draw_settings(&mut plan, &mut rng.fork("background"));

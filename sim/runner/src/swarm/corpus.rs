@@ -131,10 +131,6 @@ fn change(plan: &mut Scenario, other: &Scenario, seed: u64, rng: &mut Rng) {
             let drawn = setting::draw(seed, &mut rng.fork("change"));
             plan.cluster.wal_segment_bytes = drawn.cluster.wal_segment_bytes;
             plan.cluster.memtable_bytes = drawn.cluster.memtable_bytes;
-            // With a group, only some workloads and faults allow relaxed durability.
-            if !plan.cluster.metadata {
-                plan.cluster.durability = drawn.cluster.durability;
-            }
             plan.cluster.buggify = drawn.cluster.buggify;
             background::draw_sites(plan, &rng.fork("sites"));
             plan.workload.mix = drawn.workload.mix;

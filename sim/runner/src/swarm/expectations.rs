@@ -71,7 +71,7 @@ impl Scenario {
         let mut everywhere = self.clone();
         everywhere.cluster.replication = self.cluster.node_count;
         let Budget { damaged, forgetful, .. } = budget(&everywhere);
-        self.cluster.metadata && forgetful == 0 && damaged * 2 < usize::from(self.model_replication())
+        forgetful == 0 && damaged * 2 < usize::from(self.model_replication())
     }
 }
 

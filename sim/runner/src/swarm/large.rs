@@ -33,6 +33,7 @@ pub(super) fn draw(seed: u64, rng: &mut Rng) -> Scenario {
     plan.workload.burst = one_of(rng, &[1, 1, 4]);
     plan.workload.races = rng.chance(1, 3);
     background::draw(&mut plan, &rng.fork("background"));
+    agreement::make_room_for_silent_damage(&mut plan);
     versions::draw(&mut plan, rng);
     plan.operator.disasters = rng.chance(1, 2);
     plan

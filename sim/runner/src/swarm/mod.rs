@@ -86,15 +86,13 @@ fn large(seed: u64) -> Scenario {
 #[doc(hidden)]
 pub fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
     let loses_acknowledged_writes = ["misdirected_write", "lost_write", "stale_block"].contains(&fault);
-    (loses_acknowledged_writes && feature.needs_group()).then_some(
-        "the feature needs a metadata group, and Raft does not tolerate a disk that silently loses synced writes",
-    )
+    (loses_acknowledged_writes && !feature.is_basic())
+        .then_some("a disk that silently loses synced writes is beyond the feature's fault budget")
 }
 
 /// Derives a plan's expectations and removes conflicting faults.
 fn complete(mut plan: Scenario) -> Scenario {
     agreement::keep_to_what_a_group_bears(&mut plan);
-    versions::raise_to_safe(&mut plan);
     setting::choose_order(&mut plan);
     // Time during which a machine is suspended does not count towards the revocation timeout.
     let freezes = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Freeze { .. }));
@@ -198,7 +196,7 @@ mod tests {
 
     #[test]
     fn some_groups_meet_an_old_copy_of_a_disk() {
-        assert_drawn(80, |plan| plan.cluster.metadata && count(plan, "restore_backup") > 0);
+        assert_drawn(80, |plan| count(plan, "restore_backup") > 0);
     }
 
     #[test]
@@ -248,14 +246,14 @@ mod tests {
     }
 
     #[test]
-    fn nine_scenarios_in_ten_run_a_metadata_group() {
-        assert_drawn(1_800, |plan| plan.cluster.metadata);
+    fn some_disks_silently_lose_synced_writes() {
+        assert_drawn(20, |plan| count(plan, "lost_write") + count(plan, "misdirected_write") > 0);
     }
 
     #[test]
     fn every_earlier_cluster_version_is_kept_by_some_runs_and_upgraded_by_others() {
         let latest = cluster::metadata::CLUSTER_VERSION;
-        for start in scenario::OLDEST_CLUSTER_VERSION..latest {
+        for start in cluster::metadata::OLDEST_SERVED_VERSION..latest {
             let goes_to =
                 |plan: &Scenario, end| plan.version.iter().any(|plan| plan.start == start && plan.end() == end);
             assert_drawn(5, |plan| goes_to(plan, start));
@@ -265,16 +263,16 @@ mod tests {
 
     #[test]
     fn some_groups_meet_bit_rot() {
-        assert_drawn(50, |plan| plan.cluster.metadata && count(plan, "bit_rot") > 0);
+        assert_drawn(50, |plan| count(plan, "bit_rot") > 0);
     }
 
     #[test]
     fn some_groups_run_with_relaxed_durability() {
-        assert_drawn(200, |plan| plan.cluster.metadata && plan.cluster.durability != scenario::Durability::Always);
+        assert_drawn(200, |plan| plan.cluster.durability != scenario::Durability::Always);
     }
 
     #[test]
     fn some_groups_lose_several_disks() {
-        assert_drawn(40, |plan| plan.cluster.metadata && count(plan, "wipe") > 1);
+        assert_drawn(40, |plan| count(plan, "wipe") > 1);
     }
 }

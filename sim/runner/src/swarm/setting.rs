@@ -67,7 +67,6 @@ fn cluster(rng: &mut Rng) -> ClusterPlan {
         memory_bytes: 256 << 10,
         compaction: Compaction::Mixed,
         order: WriteOrder::Quorum,
-        metadata: false,
         buggify: rng.chance(1, 2),
     }
 }
@@ -162,9 +161,9 @@ pub(super) fn add_cold_keys(workload: &mut WorkloadSettings, rng: &mut Rng) {
     }
 }
 
-/// Assigns zones in some clusters with a metadata group, and switches some of those workloads to `local_quorum`.
+/// Assigns zones in some clusters, and switches some of those workloads to `local_quorum`.
 pub(super) fn spread(plan: &mut Scenario, rng: &mut Rng) {
-    if !plan.cluster.metadata || !rng.chance(1, 3) {
+    if !rng.chance(1, 3) {
         return;
     }
     for node in plan.cluster.nodes() {

@@ -56,7 +56,6 @@ pub(super) fn shrink_cluster(plan: &mut Scenario, node_count: u16, rng: &mut Rng
     cluster.memtable_bytes = one_of(rng, &[4 << 10, 64 << 10]);
     cluster.memory_bytes = one_of(rng, &[16 << 10, 256 << 10]);
     cluster.wal_segment_bytes = one_of(rng, &[1 << 10, 64 << 10, 64 << 10, 64 << 10]);
-    cluster.metadata = true;
     cluster.buggify = rng.chance(7, 8);
     plan.network.latency = latency(rng, &[100, 500, 1_000]);
     // A slow sync widens the window between a read and the write that depends on it.
@@ -179,7 +178,7 @@ pub(super) fn draw_settings(plan: &mut Scenario, rng: &mut Rng) {
     plan.operator.reopens = true;
     plan.operator.accepts_loss = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
     plan.operator.backups = Some(false);
-    plan.operator.skips_chores = plan.cluster.buggify && plan.cluster.metadata;
+    plan.operator.skips_chores = plan.cluster.buggify;
 }
 
 /// Each activity costs more than the workload, so a run has few.

@@ -86,6 +86,11 @@ impl DiskControl {
         self.shared.lock().seat_mut(self.seat).files.take_down(id)
     }
 
+    /// Keeps the faults that silently lose synced data away from a folder.
+    pub fn protect(&self, folder: &Path) {
+        self.shared.lock().seat_mut(self.seat).files.protect(folder.to_path_buf());
+    }
+
     /// Flips one bit in each of `bytes` random bytes in files of the given kind (`None`: any engine file, or else any
     /// blocking file). Returns the number of bits flipped.
     pub fn rot_kind(&self, kind: Option<FileKind>, bytes: u64, rng: &mut Rng) -> u64 {

@@ -13,6 +13,8 @@
 //! file is zeros. Each rule has its own random stream, so it does not perturb other random choices. If several rules match a
 //! call, the first that fires applies.
 
+use std::path::{Path, PathBuf};
+
 use stormglass_world::{DiskErrorKind, Rng};
 
 use super::file_system::{FileSystem, Inode};
@@ -88,6 +90,8 @@ pub(super) struct Rules {
     in_force: Vec<(DiskRuleId, DiskRule, Aim)>,
     /// The names of calls that fail.
     failing_calls: Vec<(DiskRuleId, Vec<&'static str>, Aim)>,
+    /// The folder that never loses synced data silently.
+    protected: Option<PathBuf>,
     next: u64,
 }
 
@@ -161,6 +165,16 @@ impl FileSystem {
         take(in_force, id).or_else(|| take(failing_calls, id)).unwrap_or(0)
     }
 
+    /// See `DiskControl`.
+    pub(crate) fn protect(&mut self, folder: PathBuf) {
+        self.faults.rules.protected = Some(folder);
+    }
+
+    fn is_protected(&self, inode: Inode) -> bool {
+        let protected = self.faults.rules.protected.as_ref();
+        protected.is_some_and(|folder| Path::new(&self.path_of(inode, false)).starts_with(folder))
+    }
+
     /// Fails if a rule strikes this call.
     pub(super) fn admit(&mut self, call: &str) -> Result<(), DiskErrorKind> {
         let mut rules = self.faults.rules.failing_calls.iter_mut();
@@ -175,9 +189,11 @@ impl FileSystem {
             return None;
         }
         let kind = self.kind_of(inode);
+        let is_protected = self.is_protected(inode);
         let (fault, draw) = self.faults.rules.in_force.iter_mut().find_map(|(_, rule, aim)| {
             let is_about = rule.fault.operation() == operation && rule.file.is_none_or(|file| Some(file) == kind);
-            (is_about && aim.strikes()).then(|| (rule.fault, aim.stream().next_u64()))
+            let is_spared = is_protected && rule.fault.is_silent();
+            (is_about && !is_spared && aim.strikes()).then(|| (rule.fault, aim.stream().next_u64()))
         })?;
         if fault.is_silent() {
             self.ghosts.note_damage();
@@ -228,7 +244,7 @@ impl FileSystem {
         let others: Vec<(Inode, u64)> = self
             .files_of(kind)
             .into_iter()
-            .filter(|(other, length_bytes)| *other != inode && *length_bytes > 0)
+            .filter(|(other, length_bytes)| *other != inode && *length_bytes > 0 && !self.is_protected(*other))
             .collect();
         let (victim, length_bytes) = *others.get(struck.below(others.len() as u64) as usize)?;
         Some((victim, (struck.draw >> 32) % length_bytes))
@@ -251,7 +267,9 @@ impl FileSystem {
     pub(crate) fn rot_kind(&mut self, kind: Option<FileKind>, bytes: u64, rng: &mut Rng) -> u64 {
         let kinds: Vec<FileKind> = kind.map_or(FileKind::ALL.to_vec(), |kind| vec![kind]);
         let mut files: Vec<(Inode, u64)> = kinds.into_iter().flat_map(|kind| self.files_of(Some(kind))).collect();
-        files.retain(|(_, length_bytes)| *length_bytes > 0);
+        // A corrupt end of a WAL reads as a torn write, and so is lost silently.
+        let is_spared = |inode| self.kind_of(inode) == Some(FileKind::Wal) && self.is_protected(inode);
+        files.retain(|(inode, length_bytes)| *length_bytes > 0 && !is_spared(*inode));
         let whole: u64 = files.iter().map(|(_, length_bytes)| length_bytes).sum();
         let mut flipped = 0;
         for _ in 0..if whole == 0 { 0 } else { bytes } {

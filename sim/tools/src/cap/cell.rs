@@ -411,7 +411,7 @@ mod tests {
                     plan.workload.target.uses_consensus(),
                     matches!(cell.keys, Keys::Registers | Keys::Settings)
                 );
-                assert!(plan.cluster.metadata && plan.name.ends_with(&cell.to_string()), "{cell}");
+                assert!(plan.name.ends_with(&cell.to_string()), "{cell}");
             }
         }
     }

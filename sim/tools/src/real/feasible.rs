@@ -32,8 +32,6 @@ pub struct RealScenario {
 /// Splits a scenario into the parts that real processes support and those that they do not.
 fn split(whole: &Scenario) -> Result<RealScenario, String> {
     let mut plan = Scenario { faults: Vec::new(), ..whole.clone() };
-    // Real nodes always have a metadata group.
-    plan.cluster.metadata = true;
     let (mut places, mut instead) = (BTreeMap::new(), Vec::new());
     let mut left_out = left_out_of_the_world(&mut plan);
     for (place, fault) in whole.faults.iter().enumerate() {

@@ -120,7 +120,8 @@ pub(crate) fn not_applied(error: Error) -> Error {
 
 /// The keyspace of the records, which the first transaction of a cluster creates.
 pub(crate) async fn records(context: &NodeContext, deadline: Instant) -> Result<Store<'_>, Error> {
-    if let Some(group) = context.group.as_ref().filter(|group| group.keyspaces().get(TRANSACTIONS).is_none()) {
+    let group = &context.group;
+    if group.keyspaces().get(TRANSACTIONS).is_none() {
         let left = deadline.saturating_since(context.world.clock().now());
         Box::pin(group.execute(Request::Change(Command::EnableTransactions), context.transactions.new_caller(), left))
             .await?;

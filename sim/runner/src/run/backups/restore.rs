@@ -83,7 +83,7 @@ impl Keeper {
         self.made.retain(|_, made| made.began_micros > wipe.at_micros);
         self.made.values_mut().for_each(|made| made.replicas_lost = 1);
         let is_wipe = matches!(self.plan.faults[wipe.fault].action, Fault::Wipe { .. });
-        is_wipe && is_redundant && self.plan.cluster.metadata
+        is_wipe && is_redundant
     }
 
     async fn restore(
@@ -132,7 +132,7 @@ impl Keeper {
             machines.insert(node, restored);
         }
         machines.values().for_each(Machine::start);
-        if self.plan.cluster.metadata && chosen.values().min() != chosen.values().max() {
+        if chosen.values().min() != chosen.values().max() {
             restored.is_refused_mixture = true;
             return self.expect_no_cluster().await;
         }
@@ -149,8 +149,7 @@ impl Keeper {
         let mut keyspace = workloads::of(&self.plan).keyspace();
         let numbers: BTreeSet<u32> = chosen.values().copied().collect();
         // A node with a permanently wrong clock rejects writes.
-        let may_reload =
-            self.plan.cluster.metadata && self.plan.workload.target.kind().is_some() && self.plan.clocks_in_step();
+        let may_reload = self.plan.workload.target.kind().is_some() && self.plan.clocks_in_step();
         let Made { ended_micros, excluded, replicas_lost, .. } = &restored.made;
         let has_quorums = (excluded.len() + replicas_lost) * 2 < usize::from(self.plan.model_replication());
         let is_one_backup = numbers.len() == 1 && ended_micros.is_some();
@@ -200,7 +199,7 @@ impl Keeper {
             Box::pin(self.restore_in_place(workstation, deadline)).await?;
         }
         let deadline = self.simulator.now_micros() + REST_MICROS;
-        while let Err(failure) = self.back_up().await {
+        while let Err(failure) = self.back_up_without(&[]).await {
             if self.simulator.now_micros() >= deadline {
                 return Err(format!("the restored cluster cannot be backed up: {failure}"));
             }
@@ -234,10 +233,9 @@ impl Keeper {
         let deadline = self.simulator.now_micros() + REST_MICROS;
         let is_ready = |machine: &Machine| {
             machine.serving().is_some_and(|node| {
-                node.group().is_some_and(|group| {
-                    let (placement, status) = (group.placement(), &group.view().status);
-                    placement.epoch() > 0 && !placement.is_filling(status.node, status.disk)
-                })
+                let placement = node.group().placement();
+                let status = &node.group().view().status;
+                placement.epoch() > 0 && !placement.is_filling(status.node, status.disk)
             })
         };
         while !machines.values().all(is_ready) && self.simulator.now_micros() < deadline {
@@ -293,9 +291,7 @@ impl Keeper {
         let Some((latest, _)) = found.values().next().and_then(|backups| backups.iter().rev().find(is_common)) else {
             return Ok(BTreeMap::new());
         };
-        // A fixed ring serves a mixture, and must then bring no deleted key back.
-        let may_mix = self.plan.cluster.metadata || !self.cluster.forgets_deletions();
-        let are_apart = may_mix && self.rng.chance(1, 4) && !wants_latest && !self.aims_at_transactions;
+        let are_apart = self.rng.chance(1, 4) && !wants_latest && !self.aims_at_transactions;
         let choose = |(node, backups): (&NodeId, &BTreeMap<u32, Option<Manifest>>)| {
             let numbers: Vec<u32> = backups.keys().copied().filter(|number| are_apart || number == latest).collect();
             (*node, self.rng.pick(&numbers).copied().unwrap_or(*latest))

@@ -39,7 +39,6 @@ enum Drill {
     FeedLimits,
     Minority,
     StampBound,
-    FirstGroup,
     BitRot,
     Clock,
 }
@@ -61,7 +60,6 @@ fn drill_of(worker: WorkerKind) -> Option<Drill> {
         CellReclaimer | GcClockWriter => Some(Drill::Retention),
         Agenda | Publisher => Some(Drill::Expiry),
         FeedLimits => Some(Drill::FeedLimits),
-        AddressReporter => Some(Drill::FirstGroup),
         Scrubber | SelfHealing => Some(Drill::BitRot),
         ClockComparison | TimeWriter => Some(Drill::Clock),
     }
@@ -78,14 +76,11 @@ pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
         let members = calm.cluster.placement().members().to_vec();
         let node = one_of(&mut calm.session.rng, &members);
         let other = members.iter().copied().find(|other| *other != node);
-        let has_group = calm.plan.cluster.metadata;
         let is_current = calm.plan.version.is_none();
         let mut drilled = Drilled { calm, node, keyspace: format!("drill-{drill:?}"), members };
         let result = match (drill, other) {
             (Drill::Backup, _) => drilled.backup().await,
             (Drill::Clock, _) => drilled.clock().await,
-            (Drill::FirstGroup, _) if !has_group => drilled.first_group().await,
-            _ if !has_group => Ok(()),
             // A mark covers only synced writes.
             (Drill::Marks, Some(_)) if drilled.calm.plan.cluster.durability == Durability::Always => {
                 drilled.marks().await
@@ -97,8 +92,8 @@ pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
             (Drill::Outage, Some(other)) => drilled.outage(other).await,
             (Drill::MissedWrite, Some(other)) => drilled.missed_writes(other).await,
             (Drill::SlowNode, Some(other)) if drilled.members.len() > 2 => drilled.slow_node(other).await,
-            (Drill::FeedLimits, _) if is_current => drilled.feed_limits().await,
-            (Drill::Minority, Some(other)) if is_current && drilled.members.len() > 2 => drilled.minority(other).await,
+            (Drill::FeedLimits, _) => drilled.feed_limits().await,
+            (Drill::Minority, Some(other)) if drilled.members.len() > 2 => drilled.minority(other).await,
             (Drill::StampBound, _) if is_current => drilled.stamp_bound().await,
             (Drill::Retention, _) => drilled.retention().await,
             (Drill::BitRot, Some(_)) => drilled.bit_rot().await,
@@ -170,13 +165,9 @@ impl Drilled<'_, '_> {
         let session = &mut self.calm.session;
         let client = session.client_of(self.node, "");
         let number = client.requester().backup(0, TIMEOUT).await?.last + 1;
-        if self.calm.plan.cluster.metadata {
-            let mut clients =
-                self.calm.cluster.nodes().map(|node| (node, Requester::new(session.new_world(node), node))).collect();
-            back_up_cluster(self.calm.cluster.placement().cluster(), &mut clients, &[], TIMEOUT, |_, _| ()).await?;
-        } else {
-            client.requester().backup(number, TIMEOUT).await?;
-        }
+        let mut clients =
+            self.calm.cluster.nodes().map(|node| (node, Requester::new(session.new_world(node), node))).collect();
+        back_up_cluster(self.calm.cluster.placement().cluster(), &mut clients, &[], TIMEOUT, |_, _| ()).await?;
         let has_it = async || client.requester().backup(0, TIMEOUT).await.is_ok_and(|state| state.last >= number);
         self.calm.within(10, "it has a new backup", has_it).await
     }
@@ -351,22 +342,6 @@ impl Drilled<'_, '_> {
         self.calm
             .within(61, "the clock of GC is stored", async || system_record(&node, "gc").await != clock_before)
             .await
-    }
-
-    /// A cluster with static membership restarts with a metadata group, which has no addresses at first.
-    async fn first_group(&mut self) -> Outcome {
-        let Calm { simulator, cluster, .. } = &*self.calm;
-        simulator.list_buggify_sites(Default::default());
-        for node in cluster.nodes() {
-            cluster.shut_down(node).await;
-            cluster.member(node).in_new_group().start();
-        }
-        let client = self.calm.session.client_of(self.node, "");
-        let has_addresses = async || {
-            let topology = client.requester().topology(TIMEOUT, false).await;
-            topology.is_ok_and(|topology| topology.members().values().all(|member| !member.address.is_empty()))
-        };
-        self.calm.within(20, "every member has an address", has_addresses).await
     }
 
     /// A block rots that no client reads.

@@ -93,12 +93,9 @@ impl Calm<'_> {
         let has_ended =
             async || client.requester().repair(false, TIMEOUT).await.is_ok_and(|state| state.ended >= begun);
         self.within(20, "a repair ends", has_ended).await?;
-        let has_all_requests = self.cluster.placement().supports(Feature::Transactions);
-        if has_all_requests {
-            self.session.prolong(10 * SECOND);
-            Box::pin(models::send_every_request(&mut self.session, self.plan, has_drills)).await;
-        }
-        if has_drills && (has_all_requests || !self.plan.cluster.metadata) {
+        self.session.prolong(10 * SECOND);
+        Box::pin(models::send_every_request(&mut self.session, self.plan, has_drills)).await;
+        if has_drills {
             Box::pin(drills::run(self)).await?;
         }
         Ok(())

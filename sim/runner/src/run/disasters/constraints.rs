@@ -41,7 +41,7 @@ impl FeedCopy {
 
 impl Drill<'_> {
     pub(super) async fn create_constraints(&mut self, metadata: &Metadata) -> Step<FeedCopy> {
-        if metadata.supports(Feature::LossTracking) && self.rng.chance(3, 4) {
+        if self.rng.chance(3, 4) {
             let name = || KEYSPACE.to_string();
             let replication = one_of(&mut self.rng, &[1, 1, 2, 3]);
             let keyspace = Keyspace { replication, conflict: Conflict::Linearizable, ..Keyspace::default() };

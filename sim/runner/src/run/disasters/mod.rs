@@ -148,9 +148,6 @@ impl Drill<'_> {
         }
         self.follow_runbooks().await?;
         let metadata = self.metadata().await?;
-        if !metadata.supports(Feature::Witnesses) {
-            return Ok(());
-        }
         self.lineage.push(metadata.cluster());
         self.replace_keyspaces(&metadata).await?;
         let mut copy = self.create_constraints(&metadata).await?;
@@ -217,7 +214,7 @@ impl Drill<'_> {
     }
 
     fn status(&self, node: NodeId) -> Option<GroupStatus> {
-        Some(self.cluster.member(node).serving()?.group()?.view().status.clone())
+        Some(self.cluster.member(node).serving()?.group().view().status.clone())
     }
 
     /// The leader of the newest cluster.

@@ -75,7 +75,7 @@ impl Drill<'_> {
     pub(super) fn check_clusters(&self) -> Step {
         for node in &self.nodes {
             let serving = self.cluster.member(*node).serving();
-            let cluster = serving.and_then(|serving| Some(serving.group()?.placement().cluster())).unwrap_or(0);
+            let cluster = serving.map_or(0, |serving| serving.group().placement().cluster());
             if cluster != 0 && !self.lineage.is_empty() && !self.lineage.contains(&cluster) {
                 return Err(format!("{node} serves a second cluster"));
             }

@@ -33,9 +33,6 @@ impl Drill<'_> {
             }
             let unfinished = match self.try_metadata().await {
                 Some(metadata) => {
-                    if self.lineage.is_empty() && self.simulator.now_micros() > began + 10 * SECOND {
-                        self.record_repeated_moves(&metadata).await;
-                    }
                     self.change_members(&metadata).await;
                     self.unfinished(&metadata).await
                 }
@@ -46,22 +43,6 @@ impl Drill<'_> {
                 let nodes: Vec<String> =
                     self.nodes.iter().map(|node| self.cluster.member(*node).describe(*node)).collect();
                 return Err(format!("the runbooks do not bring the cluster back: {unfinished} ({})", nodes.join(", ")));
-            }
-        }
-    }
-
-    /// Below cluster version 4, a node that has moved twice may need `cluster move` (`cluster/docs/membership.md`). That shows only
-    /// before the first disaster, when frames begin to go by address.
-    async fn record_repeated_moves(&mut self, metadata: &Metadata) {
-        if self.scenario.version.as_ref().is_none_or(|version| Feature::RepeatedMoves.is_in(version.start)) {
-            return;
-        }
-        for (node, member) in metadata.members() {
-            let machine = self.cluster.member(node);
-            let address = machine.address();
-            let has_moved_twice = machine.lock().moves > 1;
-            if has_moved_twice && member.address != address {
-                self.command(Command::MoveNode { node, address, instead_of: member.address }).await;
             }
         }
     }

@@ -218,8 +218,7 @@ impl Driver {
             idempotency_key: repeats.then(|| rng.next_u64().to_string().into()),
             returns_values: rng.chance(1, 3),
             waits: repeats || rng.chance(7, 8),
-            omits_values: rng.chance(1, 6) && session.has_always(Feature::TransactionOptions),
-            holds_failures: session.has_always(Feature::HeldFailures),
+            omits_values: rng.chance(1, 6),
             is_undisturbed: session.is_undisturbed,
             timeout: session.timeout,
             clients: (0..if repeats { ATTEMPTS_MAX } else { 1 }).map(|_| self.draw_client(session)).collect(),
@@ -244,9 +243,7 @@ impl Driver {
             listing = listing.within_random_bounds(rng);
         }
         listing.is_unversioned = kind == Kind::Scan;
-        listing.is_descending = kind == Kind::ReadPage
-            && session.cluster.placement().supports(Feature::DescendingScans)
-            && rng.chance(1, 2);
+        listing.is_descending = kind == Kind::ReadPage && rng.chance(1, 2);
         self.compare(session, keyspace, &listing).await
     }
 

@@ -118,7 +118,7 @@ impl Follower {
 
     /// Now and then gives the feed a size limit, or removes it.
     pub(super) async fn vary(&mut self, session: &mut Session) {
-        if session.has_always(Feature::FeedSizeLimits) && session.rng.chance(1, 4) {
+        if session.rng.chance(1, 4) {
             let max_bytes = one_of(&mut session.rng, &[None, Some(1 << 10), Some(32 << 10)]);
             self.was_limited |= max_bytes.is_some();
             session.change(Command::LimitFeed { keyspace: self.keyspace.clone(), max_bytes }).await;
@@ -151,7 +151,7 @@ impl Follower {
         for change in page.changes {
             session.compared(format_args!("{change:?}"), self.replica.apply(&change, was_migrated));
         }
-        if page.is_at_end && session.has_always(Feature::FeedBarrier) {
+        if page.is_at_end {
             session.compared("the end of a feed", self.replica.check_complete(true));
         }
         Ok(page.is_at_end)
@@ -166,9 +166,7 @@ impl Follower {
         }
         self.replica.check_complete(false).map_err(not_yet)?;
         let rows = &self.replica.rows;
-        let has_values = !was_migrated || session.has_always(Feature::ReversedMigrations);
-        let comparable =
-            |key: &Bytes, version, value: &Bytes| (key.clone(), version, has_values.then(|| parse(Some(value))));
+        let comparable = |key: &Bytes, version, value: &Bytes| (key.clone(), version, parse(Some(value)));
         let own: Vec<_> = rows
             .iter()
             .filter_map(|(key, (version, value))| Some(comparable(key, *version, value.as_ref()?)))

@@ -68,10 +68,9 @@ pub(super) fn keyspace_name(model: DataModel) -> String {
     format!("model-{}", model.name())
 }
 
-/// The models that a plan names, and that of its workload unless its faults or its cluster version rule that out.
+/// The models that a plan names, and that of its workload unless its faults rule that out.
 fn models(plan: &Scenario) -> BTreeSet<DataModel> {
-    let is_supported = plan.version.as_ref().is_none_or(|version| cluster::Feature::Expiry.is_in(version.start));
-    let of_workload = super::workloads::of(plan).model().filter(|_| is_supported && plan.keeps_models());
+    let of_workload = super::workloads::of(plan).model().filter(|_| plan.keeps_models());
     plan.models.iter().copied().chain(of_workload).collect()
 }
 

@@ -23,8 +23,6 @@ pub(super) struct Request {
     pub(super) idempotency_key: Option<Bytes>,
     pub(super) returns_values: bool,
     pub(super) omits_values: bool,
-    /// Whether the cluster version lets a cancellation show one moment.
-    pub(super) holds_failures: bool,
     pub(super) waits: bool,
     pub(super) is_undisturbed: bool,
     pub(super) timeout: Duration,
@@ -166,11 +164,8 @@ impl Request {
                 let (place, reason) = reasons.next().ok_or("a transaction was cancelled without a reason")?;
                 reply.outcomes.extend(match self.outcome(Err(reason))? {
                     Some(Outcome::UniqueViolation) => Some((all, Outcome::UniqueViolation)),
-                    Some(Outcome::ConditionFailed(_)) if self.holds_failures => {
-                        Some((all, Outcome::Cancelled(done.items.iter().map(of_cancelled_item).collect())))
-                    }
                     Some(Outcome::ConditionFailed(_)) => {
-                        Some((place..place + 1, Outcome::ConditionFailed(of_item(&done.items[place]))))
+                        Some((all, Outcome::Cancelled(done.items.iter().map(of_cancelled_item).collect())))
                     }
                     outcome => outcome.map(|outcome| (place..place + 1, outcome)),
                 });

@@ -40,8 +40,6 @@ pub(in crate::run) struct Session {
     pub(super) has_true_clocks: bool,
     /// Whether the run has no judge, and nothing in it can make an outcome unknown before its deadline.
     pub(super) is_undisturbed: bool,
-    /// The cluster version at the start, if the run has an older one.
-    first_version: Option<u32>,
     clients: BTreeMap<NodeId, Client>,
     routed: Option<Client>,
     last_client: u64,
@@ -76,7 +74,6 @@ impl Session {
                 && !plan.cluster.buggify
                 && plan.version.is_none()
                 && !plan.is_generated,
-            first_version: plan.version.as_ref().map(|version| version.start),
             clients: BTreeMap::new(),
             routed: None,
             last_client: MODEL_CLIENTS.start + (number << 32),
@@ -92,11 +89,6 @@ impl Session {
         }
         session.require_current_metadata();
         session
-    }
-
-    /// Whether the cluster has had a feature from its start.
-    pub(super) fn has_always(&self, feature: Feature) -> bool {
-        self.first_version.is_none_or(|version| feature.is_in(version))
     }
 
     /// Sends further requests only to nodes that have applied what any has by now.
@@ -119,7 +111,7 @@ impl Session {
         let mut current = Vec::new();
         for node in self.cluster.nodes() {
             let Some(serving) = self.cluster.member(node).serving() else { continue };
-            let applied = serving.group().map_or(0, |group| group.view().status.applied);
+            let applied = serving.group().view().status.applied;
             self.applied.insert(node, applied);
             if applied >= self.changed {
                 current.push(node);

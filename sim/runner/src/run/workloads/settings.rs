@@ -84,7 +84,7 @@ async fn read(client: &mut Requester, name: &str, timeout: Duration, stale: bool
 /// A possibly stale read of a setting, directly from one simulated node.
 async fn held(cluster: &Cluster, node: NodeId, name: &str) -> Result<Option<String>, String> {
     let serving = cluster.member(node).serving().ok_or("the node is not serving")?;
-    let group = serving.group().ok_or("the node has no metadata group")?;
+    let group = serving.group();
     let request = Request::Read { prefix: format!("setting/{name}"), after: String::new(), stale: true };
     let patience = Duration::from_secs(1);
     let answer = cluster.unless_it_dies(group.execute(request.into(), (0, 0), patience), patience).await;

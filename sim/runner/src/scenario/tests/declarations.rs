@@ -19,7 +19,7 @@ fn example(declared: &Declaration) -> Scenario {
     let Declaration { key, example, .. } = declared;
     let lasts = if declared.lasts_as_said() { "for: 1s, " } else { "" };
     let text = format!(
-        "name: x\nabout: y\ncluster: {{ nodes: 5, metadata: true }}\nexpect: {{ lost_writes: 0 }}\n\
+        "name: x\nabout: y\ncluster: {{ nodes: 5 }}\nexpect: {{ lost_writes: 0 }}\n\
          faults: [{{ at: 2s, {lasts}{key}: {example} }}]\n"
     );
     Scenario::parse("x.yaml", &text)

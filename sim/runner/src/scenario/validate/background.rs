@@ -30,10 +30,7 @@ impl Validator {
         }
     }
 
-    pub(super) fn models(&mut self, names: &[Text], cluster: &ClusterPlan) -> BTreeSet<DataModel> {
-        if !names.is_empty() && !cluster.metadata {
-            self.refuse(FieldPath::root().key("models"), Contradiction::NoMetadataGroup);
-        }
+    pub(super) fn models(&mut self, names: &[Text]) -> BTreeSet<DataModel> {
         let known = [&DataModel::ALL[..], &[DataModel::TABLES]].concat();
         names.iter().filter_map(|name| self.parsed(name, |text| word(text, &known))).collect()
     }
@@ -64,9 +61,6 @@ impl Validator {
 
     pub(super) fn cold_keyspaces(&mut self, raw: &[raw::Keyspace], cluster: &ClusterPlan) -> Vec<ColdKeyspace> {
         let path = FieldPath::root().key("keyspaces");
-        if !raw.is_empty() && !cluster.metadata {
-            self.refuse(path.clone(), Contradiction::NoMetadataGroup);
-        }
         if raw.len() > KEYSPACES_MAX {
             let text = format!("{} keyspaces", raw.len());
             self.refuse(path.clone(), Flaw::NotUnderstood { text, expected: "a list of at most 16" });
@@ -102,11 +96,8 @@ impl Validator {
         };
         if let Some((text, micros)) = raw.joins_at.as_ref().zip(operator.joins_micros) {
             self.before_the_end(micros, text);
-            if !cluster.metadata
-                || operator.backups != Some(false)
-                || cluster.partition_count <= cluster.node_count.into()
-            {
-                let reason = "it needs a metadata group, more partitions than nodes, and `backups: false`";
+            if operator.backups != Some(false) || cluster.partition_count <= cluster.node_count.into() {
+                let reason = "it needs more partitions than nodes, and `backups: false`";
                 self.refuse(text.path.clone(), Contradiction::MeansNothing { key: "joins_at", reason });
             }
         }
@@ -115,17 +106,12 @@ impl Validator {
             let key = if operator.clone { "clone" } else { "swap_addresses" };
             self.refuse(path.key(key), Contradiction::MeansNothing { key, reason: "it needs at least three nodes" });
         }
-        if (operator.foreign_node || operator.accepts_loss || operator.access || operator.uses_addresses())
-            && !cluster.metadata
-        {
-            self.refuse(path.clone(), Contradiction::NoMetadataGroup);
-        }
         if operator.disasters && !operator.allows_disasters(cluster) {
-            let reason = "it needs a metadata group, three nodes, `durability: always` and `backups: false`, and rules out `access`";
+            let reason = "it needs three nodes, `durability: always` and `backups: false`, and rules out `access`";
             self.refuse(path.key("disasters"), Contradiction::MeansNothing { key: "disasters", reason });
         }
-        if raw.chores.is_some() && !(cluster.metadata && cluster.buggify) {
-            let reason = "only a cluster with `metadata` and `buggify` has chores";
+        if raw.chores.is_some() && !cluster.buggify {
+            let reason = "only a cluster with `buggify` has chores";
             self.refuse(path.key("chores"), Contradiction::MeansNothing { key: "chores", reason });
         }
         if operator.foreign_node && operator.backups != Some(true) {

@@ -60,6 +60,9 @@ impl Validator {
         } else if partitions < nodes && self.notes.len() == flaws_before {
             self.refuse(path.key("partitions"), Contradiction::FewerPartitionsThanNodes { partitions, nodes });
         }
+        if !self.value(&raw.metadata, true, truth) {
+            self.refuse(path.key("metadata"), Contradiction::FixedRing);
+        }
         let size = |bounds: RangeInclusive<u64>| move |text: &str| units::bytes(text, *bounds.start(), *bounds.end());
         ClusterPlan {
             node_count: nodes as u16,
@@ -73,7 +76,6 @@ impl Validator {
             memory_bytes: self.value(&raw.memory_bytes, MEMORY_BYTES_DEFAULT, size(MEMTABLE_BYTES)),
             compaction: self.value(&raw.compaction, Compaction::Mixed, |text| word(text, &COMPACTIONS)),
             order: self.value(&raw.order, WriteOrder::Quorum, |text| word(text, &ORDERS)),
-            metadata: self.value(&raw.metadata, true, truth),
             buggify: self.value(&raw.buggify, false, truth),
         }
     }
@@ -89,9 +91,6 @@ impl Validator {
                 false => Err(Flaw::NotUnderstood { text: text.to_string(), expected: "a zone, e.g. eu/a" }),
             });
             zones.extend(node.ok().zip(zone));
-        }
-        if !zones.is_empty() && !self.has_metadata {
-            self.refuse(path, Contradiction::NoMetadataGroup);
         }
         zones
     }

@@ -17,7 +17,6 @@ use ::cluster::metadata::WriteOrder;
 
 use super::plan::Scenario;
 use super::plan::has_generated_name;
-use super::version::required_features;
 use super::workload::Window;
 use super::{Check, KeyspaceKind, WorkloadKind, raw};
 use crate::history::OperationKind;
@@ -38,7 +37,7 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
 
     let cluster = checker.cluster(&raw.cluster.clone().unwrap_or_default());
     let raw_workload = raw.workload.clone().unwrap_or_default();
-    checker.has_metadata = cluster.metadata;
+    checker.has_metadata = true;
     let mut workload = checker.workload(&raw_workload, cluster.replication, cluster.node_count);
     checker.node_count = cluster.node_count;
     checker.client_count = workload.client_count;
@@ -55,10 +54,9 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     let buggify_sites = raw.buggify_sites.as_ref().map(|sites| checker.buggify_sites(sites, &cluster));
     let keyspaces = checker.cold_keyspaces(raw.keyspaces.as_deref().unwrap_or_default(), &cluster);
     let operator = checker.operator(&raw.operator.clone().unwrap_or_default(), &cluster);
-    let models = checker.models(raw.models.as_deref().unwrap_or_default(), &cluster);
+    let models = checker.models(raw.models.as_deref().unwrap_or_default());
     let components = checker.components(raw.components.as_deref().unwrap_or_default());
-    let required = required_features(operator, !models.is_empty());
-    let version = raw.cluster.as_ref().and_then(|raw| checker.version(raw, &cluster, &required));
+    let version = raw.cluster.as_ref().and_then(|raw| checker.version(raw));
     let at_least = raw.at_least.clone().unwrap_or_default();
     let at_least_recoveries = checker.at_least_recoveries(&at_least);
     let at_least = checker.at_least(&at_least, &workload);
@@ -73,14 +71,8 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     if raw.load.is_some() && !workload.operations.is_empty() {
         checker.refuse(root.key("load"), Contradiction::DrawnBesideListed { key: "load" });
     }
-    if !cluster.metadata && faults.iter().any(|fault| fault.is_on_leader) {
-        checker.refuse(root.key("faults"), Contradiction::NoMetadataGroup);
-    }
-    let has_feeds = version.as_ref().is_none_or(|version| ::cluster::Feature::ChangeFeeds.is_in(version.start));
-    if operator.feed
-        && !(has_feeds && matches!(workload.target.kind(), Some(KeyspaceKind::Linearizable | KeyspaceKind::Document)))
-    {
-        let reason = "it needs the target `registers` or `documents`, and cluster version 4";
+    if operator.feed && !matches!(workload.target.kind(), Some(KeyspaceKind::Linearizable | KeyspaceKind::Document)) {
+        let reason = "it needs the target `registers` or `documents`";
         checker.refuse(root.key("operator").key("feed"), Contradiction::MeansNothing { key: "feed", reason });
     }
     let has_orders = version.as_ref().is_none_or(|version| ::cluster::Feature::WriteOrders.is_in(version.start));

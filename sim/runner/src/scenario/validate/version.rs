@@ -1,36 +1,24 @@
 //! The keys `cluster.version` and `cluster.upgrades`.
-//!
-//! A key that needs a feature from the start of the run is refused at a version that lacks it.
+//! A cluster can start at any version that a node serves.
 
-use cluster::Feature;
-use cluster::metadata::CLUSTER_VERSION;
+use cluster::metadata::{CLUSTER_VERSION, OLDEST_SERVED_VERSION};
 
-use super::super::plan::ClusterPlan;
 use super::super::raw;
-use super::super::version::{OLDEST_CLUSTER_VERSION, Upgrade, VersionPlan};
+use super::super::version::{Upgrade, VersionPlan};
 use super::Validator;
 use crate::yaml::{Contradiction, FieldPath, Flaw, units};
 
 impl Validator {
-    /// `required` lists the other keys of the scenario that need a feature.
-    pub(super) fn version(
-        &mut self,
-        raw: &raw::Cluster,
-        cluster: &ClusterPlan,
-        required: &[(&'static str, Feature)],
-    ) -> Option<VersionPlan> {
+    pub(super) fn version(&mut self, raw: &raw::Cluster) -> Option<VersionPlan> {
         let path = FieldPath::root().key("cluster");
         if raw.version.is_none() && raw.upgrades.is_some() {
             let reason = "the cluster starts at the latest version; set `version` to an earlier one";
             self.refuse(path.key("upgrades"), Contradiction::MeansNothing { key: "upgrades", reason });
         }
         let start = self.optional(&raw.version, version_number)?;
-        if !cluster.metadata {
-            self.refuse(path.key("version"), Contradiction::NoMetadataGroup);
-        }
-        for (key, _) in required.iter().filter(|(_, feature)| !feature.is_in(start)) {
-            let reason = "it needs a later cluster version from the start of the run";
-            self.refuse(path.key("version"), Contradiction::MeansNothing { key, reason });
+        if start < OLDEST_SERVED_VERSION {
+            let flaw = Contradiction::VersionTooOld { version: start, oldest: OLDEST_SERVED_VERSION };
+            self.refuse(path.key("version"), flaw);
         }
         let mut upgrades = Vec::new();
         let mut previous = Upgrade { at_micros: 0, to: start };
@@ -62,5 +50,5 @@ impl Validator {
 }
 
 fn version_number(text: &str) -> Result<u32, Flaw> {
-    units::whole_number(text, OLDEST_CLUSTER_VERSION.into(), CLUSTER_VERSION.into()).map(|version| version as u32)
+    units::whole_number(text, 1, CLUSTER_VERSION.into()).map(|version| version as u32)
 }

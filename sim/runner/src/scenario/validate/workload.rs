@@ -88,13 +88,9 @@ impl Validator {
     }
 
     fn target(&mut self, raw: &Option<Text>) -> WorkloadKind {
-        let target = self.value(raw, WorkloadKind::Rows, |text| {
+        self.value(raw, WorkloadKind::Rows, |text| {
             word(text, &TARGETS_BY_KEYSPACE).or_else(|_| word(text, WorkloadKind::ALL))
-        });
-        if let (Some(text), true, false) = (raw, !target.is_default_keyspace(), self.has_metadata) {
-            self.refuse(text.path.clone(), Contradiction::NoMetadataGroup);
-        }
-        target
+        })
     }
 
     fn distribution(&mut self, raw: &Option<TextOrMap<raw::Distribution>>, path: &FieldPath) -> KeyDistribution {

@@ -179,7 +179,6 @@ prop_compose! {
             memory_bytes: wal_segment_bytes,
             compaction,
             order: Default::default(),
-            metadata: buggify,
             buggify,
         }
     }
@@ -282,7 +281,6 @@ fn plan() -> impl Strategy<Value = Scenario> {
     let workload = (workload_plan(), zones());
     (words, cluster_plan(), ground(), workload, listed(), prop::collection::vec(fault(), 0..6), demands).prop_map(
         |((name, about, seed), cluster, (network, disk, clocks), (workload, zones), listed, faults, demands)| {
-            let zones = if cluster.metadata { zones } else { BTreeMap::new() };
             let (expect, few, torn_tails, interrupted) = demands;
             let plan = Scenario {
                 name,

@@ -66,13 +66,11 @@ fn upgrade_times(plan: &mut Scenario) -> impl Iterator<Item = &mut u64> {
     plan.version.iter_mut().flat_map(|version| &mut version.upgrades).map(|upgrade| &mut upgrade.at_micros)
 }
 
-/// The plans with one upgrade less: the one that starts after the first, and those that omit one.
+/// The plans with one upgrade less.
 pub(super) fn without_an_upgrade(plan: &Scenario) -> Vec<Scenario> {
     let Some(version) = &plan.version else { return Vec::new() };
     let edited = |edit: &dyn Fn(&mut VersionPlan)| edited(plan, |plan| plan.version.iter_mut().for_each(edit));
-    let later = version.upgrades.first().map(|first| edited(&|version| version.start_at(first.to)));
-    let omitted = (0..version.upgrades.len()).map(|position| edited(&|version| _ = version.upgrades.remove(position)));
-    later.into_iter().chain(omitted).collect()
+    (0..version.upgrades.len()).map(|position| edited(&|version| _ = version.upgrades.remove(position))).collect()
 }
 
 /// The time of the first fault or listed operation.
@@ -229,20 +227,17 @@ mod tests {
 
     #[test]
     fn upgrades_are_moved_cut_off_and_removed() {
-        let whole = plan(
-            "x.yaml",
-            "cluster: { metadata: true, version: 2, upgrades: [{ at: 2100ms, to: 3 }, { at: 6s, to: 4 }] }",
-        );
+        let whole = plan("x.yaml", "cluster: { version: 5, upgrades: [{ at: 6100ms }] }");
         let versions = |plan: &Scenario| {
             assert!(plan.is_valid(), "{}", plan.to_yaml(&[]));
             let VersionPlan { start, upgrades } = plan.version.as_ref().unwrap();
             (*start, Vec::from_iter(upgrades.iter().map(|upgrade| (upgrade.at_micros / 1_000, upgrade.to))))
         };
-        assert_eq!(versions(&with_duration(&whole, 6_000_000).unwrap()), (2, vec![(2_100, 3)]));
-        assert_eq!(versions(&sooner(&whole, 3_000_000)), (2, vec![(0, 3), (3_000, 4)]));
-        assert_eq!(versions(&rounded(&whole, 1_000_000)), (2, vec![(2_000, 3), (6_000, 4)]));
+        assert_eq!(versions(&with_duration(&whole, 6_000_000).unwrap()), (5, vec![]));
+        assert_eq!(versions(&sooner(&whole, 3_000_000)), (5, vec![(3_100, 6)]));
+        assert_eq!(versions(&rounded(&whole, 1_000_000)), (5, vec![(6_000, 6)]));
         let fewer: Vec<_> = without_an_upgrade(&whole).iter().map(versions).collect();
-        assert_eq!(fewer, [(3, vec![(6_000, 4)]), (2, vec![(6_000, 4)]), (2, vec![(2_100, 3)])]);
+        assert_eq!(fewer, [(5, vec![])]);
     }
 
     #[test]

@@ -196,7 +196,7 @@ fn background(search: &mut Search<'_>) {
     search.change(SEEDS_FEW, &|plan| plan.operator.swaps_addresses = false);
     search.change(SEEDS_FEW, &|plan| plan.operator.access = false);
     search.change(SEEDS_FEW, &|plan| plan.operator.disasters = false);
-    search.change(SEEDS_FEW, &|plan| plan.operator.skips_chores = plan.cluster.metadata && plan.cluster.buggify);
+    search.change(SEEDS_FEW, &|plan| plan.operator.skips_chores = plan.cluster.buggify);
     search.change(SEEDS_FEW, &|plan| plan.operator.backups = plan.operator.backups.map(|_| false));
     search.change(SEEDS_FEW, &|plan| plan.gc_grace_micros = plan.gc_grace_micros.map(|_| GC_GRACE_MICROS));
     search.change(SEEDS_FEW, &|plan| plan.buggify_sites.iter_mut().for_each(|sites| sites.clear()));
