@@ -21,6 +21,7 @@ mod histories;
 mod lints;
 mod manual;
 mod museum;
+mod old_disks;
 mod planning;
 mod program;
 mod readme;

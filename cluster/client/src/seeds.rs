@@ -14,7 +14,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use stormglass_metadata::Answer;
-use stormglass_metadata::command::Request;
+use stormglass_metadata::Request;
 use stormglass_network::{Ending, EventHook, Guard, NetworkEvent, RealClusterWorld, TcpNetwork, TcpSettings};
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_real_world::RealWorld;

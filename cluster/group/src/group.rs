@@ -11,6 +11,7 @@
 //! the outcome is `unknown`.
 
 mod elections;
+mod forwarded;
 mod forwarding;
 mod identity;
 mod keyspaces;
@@ -29,9 +30,8 @@ use std::time::Duration;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use engine::Db;
 use serde::de::DeserializeOwned;
-use stormglass_metadata::command::{Request, Response};
-use stormglass_metadata::compat::{decode_request, encode_response};
 use stormglass_metadata::{Answer, Founding, GroupStatus, Keyspace, Keyspaces, Kind, PLACEMENT_PREFIX};
+use stormglass_metadata::{Request, Response};
 use stormglass_protocol::access::Principals;
 use stormglass_protocol::outcome::{Cause, Error, ErrorCode};
 use stormglass_protocol::ring::Placement;
@@ -42,11 +42,13 @@ use stormglass_world::any::BoxFuture;
 use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Instant, NodeId, Tasks, World, probe};
 use tokio::sync::{Notify, mpsc, oneshot};
 
+use self::forwarded::{decode_request, encode_response};
 use self::forwarding::{LeaderLatency, Numbering, PATIENCE};
 use super::founding::begin;
 use super::member::{Caller, Event, Participant};
 use super::move_pacing::MovePacing;
 use super::store::{Identity, OpenError, Store};
+use super::upgrade;
 
 /// Capacity of the member's inbox. When it is full, messages are dropped and requests rejected.
 const INBOX_EVENTS_MAX: usize = 4_096;
@@ -83,7 +85,7 @@ struct Shared {
     is_learning: AtomicBool,
     exchanges: Exchanges<MetadataReply>,
     leader_latency: LeaderLatency,
-    /// Whether a configuration file lists the cluster's nodes. `waits_for` says why there is no cluster yet.
+    /// Whether a configuration file, or metadata that awaits its upgrade, lists the cluster's nodes. `waits_for` says why there is no cluster yet.
     has_file: AtomicBool,
     /// Until when requests wait for the bootstrap of a node that is alone in its file.
     bootstraps_by: OnceLock<Instant>,
@@ -109,6 +111,7 @@ struct Shared {
     starts: AtomicU64,
     /// Whether the node started from a restored backup that had not rejoined a cluster yet.
     is_restored: bool,
+    counts_every_opening: bool,
     follows_at_start: u64,
     /// Whether the member has stopped because it could not write.
     has_disk_failed: AtomicBool,
@@ -158,7 +161,10 @@ impl Group {
             participant.persist_identity().await?;
             let (inbox, events) = mpsc::channel(INBOX_EVENTS_MAX);
             let view = ArcSwap::from_pointee(view(&participant));
-            let placement = participant.placement().unwrap_or_else(Placement::nowhere);
+            // With its cluster id, a node learns of the upgrade from any peer that has applied it.
+            let awaits_upgrade = !is_restored && upgrade::is_pending(participant.metadata());
+            let unplaced = Placement::nowhere().of_cluster(if awaits_upgrade { identity.cluster } else { 0 });
+            let placement = participant.placement().unwrap_or(unplaced);
             let placement = ArcSwap::from_pointee(placement);
             let is_learning = AtomicBool::new(false);
             let keyspaces = ArcSwap::new(participant.metadata().keyspaces().clone());
@@ -180,7 +186,7 @@ impl Group {
                 is_learning,
                 exchanges,
                 leader_latency: LeaderLatency::default(),
-                has_file: AtomicBool::new(false),
+                has_file: AtomicBool::new(awaits_upgrade),
                 addresses_sent: AtomicU64::new(0),
                 addresses_published: AtomicU64::new(0),
                 bootstraps_by: OnceLock::new(),
@@ -198,6 +204,7 @@ impl Group {
                 lineage: participant.lineage().clone(),
                 starts: AtomicU64::new(starts),
                 is_restored,
+                counts_every_opening: upgrade::counts_every_opening(participant.metadata()),
                 follows_at_start: participant.metadata().follows(),
                 has_disk_failed: AtomicBool::new(false),
                 is_advertised: AtomicBool::new(false),
@@ -445,6 +452,11 @@ impl Group {
         self.shared.starts.load(Ordering::Acquire)
     }
 
+    /// Whether the disk's last incarnation may be the number of its openings.
+    pub fn counts_every_opening(&self) -> bool {
+        self.shared.counts_every_opening
+    }
+
     /// Whether this node started from a restored backup, so that the placement on its disk cannot be trusted.
     #[doc(hidden)]
     pub fn is_restored(&self) -> bool {
@@ -560,8 +572,11 @@ impl Group {
 }
 
 impl Shared {
-    /// Adopts a placement if its epoch is newer.
+    /// Adopts a placement if its epoch is newer, and a node may serve in it.
     fn advance(&self, placement: Placement) {
+        if upgrade::is_outdated(&placement) {
+            return;
+        }
         let placement = Arc::new(placement);
         self.placement.rcu(|known| if placement.epoch() > known.epoch() { &placement } else { known }.clone());
         self.placement_bell.notify_waiters();

@@ -6,7 +6,7 @@
 //!   store         durable state, in a separate engine      steps       writes larger than one batch
 //!   voters        the choice of voters and learners        comparison  how two logs relate
 //!   acknowledged  what each disk has acknowledged          listened    the addresses that this node has had
-//!   founding      the first state of a new cluster
+//!   founding      the first state of a new cluster        upgrade     opens a cluster below version 5
 //!   swim          which members are down                   witness     whose disk was rolled back
 //!   transfer      what a new replica must stream           sampling    how often a costly invariant is checked
 //! ```
@@ -26,6 +26,7 @@ mod store;
 pub mod swim;
 #[doc(hidden)]
 pub mod transfer;
+pub mod upgrade;
 mod voters;
 #[doc(hidden)]
 pub mod witness;

@@ -28,6 +28,7 @@ mod rollback;
 mod routes;
 mod survivors;
 mod transitions;
+mod upgrading;
 mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,8 +37,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_metadata::command::{Command, Request, Response};
 use stormglass_metadata::{Answer, Diverged, GroupStatus, Member, Metadata, PeerIdentity};
+use stormglass_metadata::{Command, Request, Response};
 use stormglass_protocol::Feature;
 use stormglass_protocol::message::Message;
 use stormglass_protocol::outcome::{Error, ErrorCode};
@@ -69,6 +70,7 @@ use self::transitions::Pending;
 use self::writer::Writer;
 use super::move_pacing::MovePacing;
 use super::store::{Found, Identity, Store};
+use super::upgrade::{self, Census};
 
 /// The Raft tick interval. An election starts after 10 to 20 ticks without a leader.
 pub(super) const TICK: Duration = Duration::from_millis(100);
@@ -152,6 +154,8 @@ pub(super) struct Participant {
     successors: Successors,
     rollbacks: Rollbacks,
     forks: Forks,
+    /// While the cluster has yet to be upgraded.
+    census: Option<Census>,
     pending: Pending,
     /// See [`Event::Persist`].
     awaiting_persistence: Vec<oneshot::Sender<()>>,
@@ -203,6 +207,7 @@ impl Participant {
             successors: Successors::default(),
             rollbacks: Rollbacks::new(&found.acknowledged),
             forks: Forks::new(&local, found.history),
+            census: None,
             pending: Pending::default(),
             awaiting_persistence: Vec::new(),
             local,
@@ -234,7 +239,8 @@ impl Participant {
         let may_be_stale = self.may_be_stale.load(Ordering::Acquire) && !self.local.machine.is_leader();
         (may_be_stale || has_moved())
             && self.restored.is_none()
-            && self.local.metadata.supports(Feature::Witnesses)
+            // Its checks need a placement.
+            && !upgrade::is_pending(&self.local.metadata)
             // A new disk that is still replaying the log sees the records of its predecessor, and must go on.
             && self.local.members.get(&self.local.node).is_some_and(|own| own.disk == self.local.identity.disk)
     }
@@ -358,6 +364,11 @@ impl Participant {
             return;
         }
         let peer = PeerIdentity { cluster: identity.cluster, disk: identity.disk, speaks: identity.speaks };
+        if let Some(census) = &mut self.census
+            && self.local.members.get(&from).is_some_and(|member| member.disk == peer.disk)
+        {
+            census.hear(from, peer.speaks, self.local.now());
+        }
         if let Some(state) = responder.state {
             self.survivors.hear(&self.local, from, peer, state);
         }
@@ -377,6 +388,11 @@ impl Participant {
     }
 
     fn serve(&mut self, request: Request, caller: Caller) {
+        if let Request::Change(command) = &request
+            && let Err(error) = self.check_upgraded(command)
+        {
+            return caller.respond(Response::NotStarted(error));
+        }
         let local = &mut self.local;
         let epoch = local.metadata.plan().map_or(0, |plan| plan.epoch);
         match request {
@@ -434,6 +450,12 @@ impl Participant {
         }
         let outputs = local.machine.tick(&mut local.rng);
         local.outputs.and_then(outputs);
+        if self.restored.is_none() && upgrade::is_pending(&local.metadata) {
+            return self.advance_upgrade();
+        }
+        if self.census.take().is_some() {
+            tracing::info!("the cluster has been upgraded to version {}", local.metadata.version());
+        }
         for command in self.leadership.tick(local, &self.contacts, &self.addresses) {
             self.propose_own(command);
         }
@@ -455,15 +477,15 @@ impl Participant {
         let local = &self.local;
         let is_other = |member: &Member| member.disk != 0 && member.disk != local.identity.disk;
         let is_unknown = self.restored.is_some() || local.members.get(&local.node).is_some_and(is_other);
-        if is_unknown { None } else { local.metadata.placement() }
+        if is_unknown || upgrade::is_pending(&local.metadata) { None } else { local.metadata.placement() }
     }
 
-    /// What a node without a cluster waits for, if it has a file, rows or a backup.
+    /// What a node without a placement waits for, if it has a file, rows or a backup.
     pub(super) fn waits_for(&self) -> Option<String> {
         let restored = self.restored.as_ref().map(|restored| restored.waits_for(&self.local));
         let local = &self.local;
         let tied = || self.affiliation.forbids_bootstrap(local.node, 0).filter(|_| local.identity.cluster == 0);
-        restored.or_else(tied).or_else(|| self.bootstrap.waits_for(local))
+        restored.or_else(|| self.awaited_upgrade()).or_else(tied).or_else(|| self.bootstrap.waits_for(local))
     }
 
     /// Whether only `cluster move` lets this process serve.

@@ -9,7 +9,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use stormglass_metadata::command::Command;
+use stormglass_metadata::Command;
 use stormglass_world::{Instant, probe};
 
 /// An overload is over one timeout after its last refusal, within these bounds. The longer requests may wait, the more their refusals

@@ -124,8 +124,7 @@ fn odd(count: usize) -> usize {
 pub(super) fn founders(members: &BTreeMap<NodeId, Member>) -> Membership {
     let count = odd(members.len().min(VOTERS_MAX));
     let first = members.keys().take(count).copied().collect();
-    // Every founder must compute the same voters, and older builds take the first. The leader then spreads them.
-    let may_spread = Feature::SpreadVoters.is_in(newest_supported(members.values()));
+    let may_spread = !crate::upgrade::takes_first_voters(members.values());
     let voters = spread(members, first, members.keys().skip(count).filter(|_| may_spread).copied().collect());
     let learners: Vec<NodeId> = members.keys().filter(|node| !voters.contains(node)).copied().collect();
     Membership::settled(voters, learners)

@@ -47,7 +47,6 @@ macro_rules! workers {
 }
 
 workers! {
-    AddressReporter: "addresses",
     Agenda: "agenda",
     AntiEntropy: "anti-entropy",
     Backfill: "backfill",

@@ -6,10 +6,9 @@
 //!                            metadata group, workers
 //! ```
 //!
-//! `bootstrap.rs` creates a cluster from a configured member list, `workers.rs` starts the workers, and `inspect.rs` has the node's read-only accessors.
+//! `workers.rs` starts the workers, and `inspect.rs` has the node's read-only accessors.
 
 mod access;
-mod bootstrap;
 mod health;
 mod in_process;
 mod inbox;

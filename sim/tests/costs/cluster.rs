@@ -10,8 +10,8 @@ use cluster::cells::{Family, Layout};
 use cluster::client::requester::Requester;
 use cluster::config::NodeConfig;
 use cluster::documents::IndexDefinition;
-use cluster::metadata::command::{Command, Request};
 use cluster::metadata::{CLUSTER_VERSION, Conflict, Keyspace, Kind};
+use cluster::metadata::{Command, Request};
 use cluster::node::Node;
 use stormglass_client::Client;
 use stormglass_runtime::{

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde_json::value::RawValue;
-use stormglass_metadata::{Answer, command};
+use stormglass_metadata::{self as metadata, Answer, Command};
 use stormglass_model::limits::MAX_BATCH_ITEMS;
 use stormglass_model::versioning::{Expiry, Stamp};
 use stormglass_protocol::message::{Header, Message};
@@ -87,7 +87,7 @@ fn example(kind: Kind) -> (Request, Reply) {
             pair(batch, WriteOutcomes(vec![Ok(written), Err(failed)]))
         }
         Kind::Metadata => {
-            let change = command::Request::Change(command::Command::Rules { version: 5 });
+            let change = metadata::Request::Change(Command::Rules { version: 5 });
             pair(Box::new(change), Answer::Changed { index: 8 })
         }
         Kind::NodeStatus => {

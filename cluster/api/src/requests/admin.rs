@@ -2,7 +2,7 @@
 //! Their handlers are in the node's `service/monitor.rs`, `service/system_tables.rs` and `service/admin.rs`.
 
 use bytes::Bytes;
-use stormglass_metadata::{Answer, command};
+use stormglass_metadata::{self as metadata, Answer};
 use stormglass_protocol::wire::{self, Fact, IndexState, MigrationState};
 
 use super::Payload;
@@ -11,7 +11,7 @@ use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 
 protobuf_payloads!(NodeStatus, EncodedFacts, IndexStatus, EncodedIndexes, SystemTable);
 protobuf_payloads!(wire::ClientHot, wire::HotState, wire::ClientRepair, wire::RepairState);
-json_payloads!(Box<command::Request>, Answer, MaintenanceRequest, MaintenanceReply, (String, Vec<serde_json::Value>));
+json_payloads!(Box<metadata::Request>, Answer, MaintenanceRequest, MaintenanceReply, (String, Vec<serde_json::Value>));
 
 /// Asks for a node's status entries.
 #[derive(Clone, PartialEq, prost::Message)]

@@ -28,7 +28,7 @@ mod transaction;
 mod witness;
 mod write_batch;
 
-use stormglass_metadata::{Answer, command};
+use stormglass_metadata::{self as metadata, Answer};
 use stormglass_protocol::outcome::Error;
 use stormglass_protocol::wire;
 
@@ -84,7 +84,7 @@ table::table! {
     Cells: Box<wire::ClientCells> => Box<wire::CellsPage>, tag 15;
     GetBatch: GetBatch => Vec<Option<Result<GetItemReply, Error>>>, tag 16;
     PutBatch: PutBatch => Vec<Result<WriteReply, Error>>, tag 17;
-    Metadata: Box<command::Request> => Answer, tag 18;
+    Metadata: Box<metadata::Request> => Answer, tag 18;
     NodeStatus: NodeStatus => Vec<wire::Fact>, tag 19;
     IndexStatus: IndexStatus => (Vec<wire::IndexState>, Option<wire::MigrationState>), tag 20;
     MigrationReport: MigrationReportRequest => MigrationReport, tag 21;

@@ -12,7 +12,7 @@ use redis::AsyncCommands;
 use redis::aio::MultiplexedConnection;
 use stormglass_client::{BatchPut, Client, Item, Transaction};
 use stormglass_metadata::Answer;
-use stormglass_metadata::command::{Command, Request};
+use stormglass_metadata::{Command, Request};
 use tokio::net::TcpStream;
 
 use crate::Failure;

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use serde_json::Value;
 use stormglass_api::MigrationReport;
 use stormglass_api::maintenance::{MaintenanceReport, MaintenanceTask};
-use stormglass_metadata::command::Request;
+use stormglass_metadata::Request;
 use stormglass_metadata::{Answer, Metadata};
 use stormglass_protocol::outcome::Error;
 use stormglass_protocol::wire::{HotState, IndexState, MigrationState, RepairState};
@@ -53,8 +53,8 @@ impl Admin {
     }
 
     /// Sends a read or a change to the metadata group.
-    pub async fn metadata(self, request: impl Into<Request>) -> Result<Answer, Error> {
-        self.call.requester().administer(request.into(), self.call.timeout).await
+    pub async fn metadata(self, request: Request) -> Result<Answer, Error> {
+        self.call.requester().administer(request, self.call.timeout).await
     }
 
     /// The members, placement, keyspaces and weights. With `is_stale`, the node answers without asking the metadata leader.

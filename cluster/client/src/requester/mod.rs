@@ -33,7 +33,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use stormglass_api::{self as api, Encoding, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
-use stormglass_metadata::{Answer, Keyspace, command};
+use stormglass_metadata::{self as metadata, Answer, Keyspace};
 use stormglass_model::limits;
 use stormglass_model::versioning::{Expiry, Stamp};
 use stormglass_protocol::outcome::{Cause, Error, ErrorCode, Level, Reported};
@@ -281,7 +281,11 @@ impl Requester {
 
     /// Sends a read or change request to the metadata Raft group.
     #[inline(never)]
-    pub fn administer(&mut self, request: command::Request, timeout: Duration) -> BoxFuture<'_, Result<Answer, Error>> {
+    pub fn administer(
+        &mut self,
+        request: metadata::Request,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Answer, Error>> {
         Box::pin(async move { self.execute(Box::new(request), timeout).await.result })
     }
 

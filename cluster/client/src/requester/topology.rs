@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_metadata::command::Request;
+use stormglass_metadata::Request;
 use stormglass_metadata::{Answer, Keyspace, Metadata, PLACEMENT_PREFIX, TARGETS};
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_world::any::BoxFuture;

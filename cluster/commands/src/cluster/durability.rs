@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde::Serialize;
 use serde_json::json;
 use stormglass_node::Feature;
-use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata, command};
+use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
 use stormglass_node::wire::SPEAK_VERSION;
@@ -120,7 +120,7 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
         return Err(Failed::usage("invalid replication factor 0: the minimum is 1"));
     }
     let mut admin = admin(asked).await?;
-    let entry = admin.commit(command::Command::SetReplication { keyspace: name.to_string(), replication }).await?;
+    let entry = admin.commit(Command::SetReplication { keyspace: name.to_string(), replication }).await?;
     let client = connect(&asked.address).await?;
     let mut ticker = Ticker::new();
     loop {

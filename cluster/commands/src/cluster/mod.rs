@@ -177,7 +177,7 @@ pub async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
                     .await?
                     .admin()
                     .timeout(init.timeout)
-                    .metadata(Request::Found(founding.clone()))
+                    .metadata(Request::Bootstrap(founding.clone()))
                     .await?,
             )
         };

@@ -15,7 +15,7 @@ use engine::quantity::format_bytes;
 use indicatif::{HumanDuration, ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use stormglass_node::client::Client;
-use stormglass_node::metadata::{Balance, Command, Metadata, Planned, Request, command};
+use stormglass_node::metadata::{Balance, Command, Metadata, Planned, Request};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use stormglass_server::members::members;
@@ -83,12 +83,12 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
         check_newcomer(&client, *new, listens, *unchecked, asked).await?;
         // The new node joins the old node's zone.
         let add = match before[old].address == *listens {
-            true => command::Command::AddReplacement { node: *new, of: *old },
+            true => Command::AddReplacement { node: *new, of: *old },
             // The zone of a host is not the new node's, which gets that of its own.
             false if !stormglass_node::ring::is_zone_name(&before[old].zone) => added(*new, listens, "").into(),
             false => added(*new, listens, &before[old].zone).into(),
         };
-        client.admin().timeout(asked.timeout).metadata(command::Request::Change(add)).await?;
+        client.admin().timeout(asked.timeout).metadata(Request::Change(add)).await?;
         say(&format!("added {new}; waiting for it to join"));
         let is_met = wait_for(MEETING, async || {
             members(&client, asked.timeout).await.ok()?.get(new).filter(|member| member.disk != 0).map(drop)

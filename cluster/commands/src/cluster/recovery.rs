@@ -4,8 +4,8 @@
 use std::process::ExitCode;
 
 use serde_json::json;
-use stormglass_node::metadata::command::{RejoinMode, Request};
 use stormglass_node::metadata::{Answer, Change, GroupStatus};
+use stormglass_node::metadata::{RejoinMode, Request};
 use stormglass_node::world::NodeId;
 use stormglass_server::members::{Roster, status_of};
 

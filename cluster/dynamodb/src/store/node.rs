@@ -13,8 +13,8 @@ use stormglass_node::client::{
     Change, Client, Condition, Cursor, Events, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
 };
 use stormglass_node::limits::MAX_SCAN_ROWS;
-use stormglass_node::metadata::command::{Command, Request};
 use stormglass_node::metadata::{Answer, Refused, TableDefinition};
+use stormglass_node::metadata::{Command, Request};
 use stormglass_node::node::Node;
 use stormglass_node::outcome::{self, ErrorCode, Level};
 use stormglass_node::tables::index_name;

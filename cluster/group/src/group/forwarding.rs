@@ -8,13 +8,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_metadata::command::{Request, Response};
-use stormglass_metadata::compat::{decode_response, encode_request};
+use stormglass_metadata::{Request, Response};
 use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::wire::MetadataAsk;
 use stormglass_world::{Clock, ClusterWorld, Delivery, Lane, Network, NodeId, Peer, World, probe};
 
 use super::Group;
+use super::forwarded::{decode_response, encode_request};
 
 /// Minimum timeout of a forwarded request. Each attempt waits for this or a third of the total timeout, whichever is longer.
 pub(super) const PATIENCE: Duration = Duration::from_millis(500);

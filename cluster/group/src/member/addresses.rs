@@ -13,8 +13,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use stormglass_metadata::Command;
 use stormglass_metadata::Member;
-use stormglass_metadata::command::Command;
 use stormglass_protocol::Feature;
 use stormglass_protocol::wire::{GroupMessage, Responder};
 use stormglass_world::{ClusterWorld, Network, NodeId};
@@ -114,8 +114,8 @@ impl Addresses {
         if !is_member {
             return true;
         }
-        // A copy of a sole voter elects itself. Older builds do not say which process responds, so they cannot be told apart.
-        message.said.is_none() || routes.reaches(from, address) || !local.metadata.supports(Feature::AddressSwaps)
+        // A copy of a sole voter elects itself.
+        message.said.is_none() || routes.reaches(from, address)
     }
 
     /// What this node adds to its identity in response to `message`.
@@ -186,7 +186,7 @@ impl Addresses {
 
     /// Records the move of a member that lost its disk after announcing it. Nodes that missed the announcement would never reach it.
     pub(super) fn forgotten_move(&self, local: &Local) -> Option<Command> {
-        self.routes.in_doubt().filter(|_| local.metadata.supports(Feature::AddressSwaps)).find_map(|node| {
+        self.routes.in_doubt().find_map(|node| {
             let member = local.members.get(&node)?;
             let address =
                 self.routes.forgotten_move(node, member.disk).filter(|address| !is_wildcard(address))?.to_string();
@@ -217,7 +217,7 @@ impl Addresses {
             self.is_advertised = is_restored && !is_wildcard(listens);
         }
         let has_changed = match self.moved(local) {
-            Some(_) => local.metadata.supports(Feature::RepeatedMoves) && self.listened.announce(listens),
+            Some(_) => local.may_extend_store() && self.listened.announce(listens),
             // A joining node may yet learn that it was added at its previous address.
             None if !local.members.contains_key(&local.node) && !self.listened.settled.is_empty() => false,
             None => self.listened.settle(listens),

@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use stormglass_metadata::command::Response;
+use stormglass_metadata::Response;
 use stormglass_metadata::{Answer, Founding, Member, PeerIdentity, newest_protocol_version_of};
 use stormglass_protocol::message::Message;
 use stormglass_protocol::outcome::ErrorCode;

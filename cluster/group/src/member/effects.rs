@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
-use stormglass_metadata::command::Command;
-use stormglass_metadata::compat::decode_entry;
+use stormglass_metadata::Command;
+use stormglass_metadata::Proposal;
 use stormglass_metadata::{Diverged, Rejection};
 use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::wire::{GroupMessage, StateHash};
@@ -211,7 +211,7 @@ impl Participant {
             let entry =
                 self.local.machine.log().entry(index).expect("a committed entry is in the log or the snapshot").clone();
             if let Body::Command(command) = entry.body {
-                let proposal = decode_entry(&command, self.local.metadata.version())
+                let proposal = Proposal::decode(&command, self.local.metadata.version())
                     .map_err(|error| Diverged::Unreadable { index, reason: error.to_string() })?;
                 if let Command::Compare { index, hash } = proposal.command
                     && self.forks.contradicts(&self.local, StateHash { index, hash })

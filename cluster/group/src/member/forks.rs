@@ -69,14 +69,12 @@ impl Forks {
     /// The hashes for the next write, including that of the current state.
     pub(super) fn take_unsaved(&self, local: &Local, is_provisional: bool) -> StoredHashes {
         self.record_state(local, is_provisional);
-        // Older builds cannot open a store that has these records.
-        if local.metadata.supports(Feature::ForkDetection) { self.lineage.history().take_unsaved() } else { Vec::new() }
+        if local.may_extend_store() { self.lineage.history().take_unsaved() } else { Vec::new() }
     }
 
     /// Adds what the receiver of `message` compares its metadata with.
     pub(super) fn add_hashes(&self, local: &Local, message: &Message, disks: Acknowledgements) -> Acknowledgements {
         match &message.body {
-            _ if !local.metadata.supports(Feature::ForkDetection) => disks,
             MessageBody::Heartbeat { .. } => Acknowledgements { leader: Some(local.state_hash()), ..disks },
             MessageBody::Piece { index, offset, data, total_bytes, .. }
                 if offset + data.len() as u64 == *total_bytes =>
@@ -140,7 +138,7 @@ impl Forks {
     /// Lets the rest of the node see the current state.
     pub(super) fn publish(&self, local: &Local, is_provisional: bool) {
         self.record_state(local, is_provisional);
-        let is_comparable = local.metadata.supports(Feature::ForkDetection) && !is_provisional;
+        let is_comparable = local.metadata.plan().is_some() && !is_provisional;
         self.lineage.set_current(is_comparable.then(|| (local.identity.cluster, local.state_hash())));
         self.lineage.set_contact(self.comparison.contact());
     }

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use stormglass_metadata::Command;
 use stormglass_metadata::PeerIdentity;
-use stormglass_metadata::command::Command;
 use stormglass_protocol::Feature;
 use stormglass_world::{Instant, NodeId};
 
@@ -90,10 +90,6 @@ impl Leadership {
         );
         commands.extend(self.once_applied(local, |_| local.metadata.next_step()));
         commands.extend(self.once_applied(local, |_| addresses.forgotten_move(local)));
-        commands.extend(self.once_applied(local, |_| {
-            let is_due = !local.metadata.supports(Feature::ResultCodes);
-            is_due.then(|| Command::Rules { version: local.metadata.version() + 1 })
-        }));
         if local.applied >= self.compared_index + self.compared_every {
             self.compared_index = local.applied;
             commands.push(Command::Compare { index: local.applied, hash: local.metadata.hash() });

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_metadata::compat::decode_entry;
+use stormglass_metadata::Proposal;
 use stormglass_metadata::{Member, Metadata};
 use stormglass_protocol::Feature;
 use stormglass_protocol::message::{Header, Message};
@@ -37,6 +37,11 @@ impl Local {
         self.world.clock().now()
     }
 
+    /// Whether the store may get records that an older build cannot open. Until the upgrade, a node can go back to its build.
+    pub(super) fn may_extend_store(&self) -> bool {
+        !crate::upgrade::is_pending(&self.metadata)
+    }
+
     pub(super) fn state_hash(&self) -> StateHash {
         StateHash { index: self.applied, hash: self.metadata.hash() }
     }
@@ -52,7 +57,7 @@ impl Local {
         let log = self.machine.log();
         for entry in (self.applied + 1..=log.last_index()).map_while(|index| log.entry(index)) {
             if let Body::Command(command) = &entry.body {
-                let Ok(proposal) = decode_entry(command, metadata.version()) else { break };
+                let Ok(proposal) = Proposal::decode(command, metadata.version()) else { break };
                 // A rejected command has no effect, as on every other member.
                 let _ = metadata.apply_entry(entry.index, &proposal);
             }
@@ -81,10 +86,8 @@ impl Local {
     /// Keeps an empty node of a member's name from bootstrapping, at an address that this node's other frames do not reach. Unlike a
     /// probe it gets no response, for which a leader would replace the member's disk.
     pub(super) fn notify_membership(&self, node: NodeId, address: &str) {
-        if self.metadata.supports(Feature::MembershipNotices) {
-            let header = Header { cluster: self.identity.cluster, ..Header::default() };
-            self.world.network().send_at(node, address, Message::MembershipNotice.encode(header));
-        }
+        let header = Header { cluster: self.identity.cluster, ..Header::default() };
+        self.world.network().send_at(node, address, Message::MembershipNotice.encode(header));
     }
 
     /// Asks a member for its identity. `address` is this node's, or empty.

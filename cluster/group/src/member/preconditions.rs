@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_metadata::Command;
 use stormglass_metadata::Refused;
-use stormglass_metadata::command::Command;
 use stormglass_protocol::Feature;
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_world::NodeId;
@@ -57,7 +57,7 @@ pub(super) fn check(
                 format!("removing {node} would lose the metadata quorum: {up} of the {left} remaining voters are up"),
             )
         }
-        Command::MoveNode { node, address, .. } if local.metadata.supports(Feature::AddressSwaps) => {
+        Command::MoveNode { node, address, .. } => {
             let runs_there = |other| !addresses.has_moved(local, other) && is_up(other);
             let mut others = local.members.iter().filter(|(other, _)| *other != node);
             match others.find(|(other, member)| member.address == *address && runs_there(**other)) {
@@ -65,9 +65,11 @@ pub(super) fn check(
                 None => Ok(()),
             }
         }
-        Command::KnowDisk { node, instead_of, .. } | Command::ReplaceDisk { node, instead_of, .. }
-            if *instead_of != 0 && membership.nodes().contains(node) =>
-        {
+        // The new disk would serve without a rebuild.
+        Command::KnowDisk { instead_of: 1.., .. } => {
+            refused(ErrorCode::InvalidRequest, "use `replace_disk` for a node that has a disk".to_string())
+        }
+        Command::ReplaceDisk { node, instead_of, .. } if *instead_of != 0 && membership.nodes().contains(node) => {
             refused(
                 ErrorCode::Conflict,
                 format!("the old disk of {node} is still a member of the metadata group; retry shortly"),

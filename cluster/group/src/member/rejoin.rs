@@ -58,12 +58,9 @@ impl Successors {
         Err(Error::not_applied(ErrorCode::InvalidState, message))
     }
 
-    /// The history records of the changes that this member has and `cluster` lacks. Below cluster version 4 they are unknown.
+    /// The history records of the changes that this member has and `cluster` lacks.
     pub(super) fn changes_lost(&self, local: &Local, cluster: u64) -> Result<BTreeMap<String, Value>, Error> {
         let Some((_, end)) = self.recovered_from.filter(|(of, _)| *of == cluster) else {
-            if !local.metadata.supports(Feature::RecoveryPoints) {
-                return Ok(BTreeMap::new());
-            }
             let message = format!(
                 "{} cannot tell which of its metadata changes cluster {cluster:016x} lacks; retry, or add --discard-changes",
                 local.node

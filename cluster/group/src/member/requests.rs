@@ -9,9 +9,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use stormglass_metadata::command::{Command, Proposal, Response};
-use stormglass_metadata::compat::encode_entry;
 use stormglass_metadata::{Answer, Rejection, for_clients};
+use stormglass_metadata::{Command, Proposal, Response};
 use stormglass_protocol::outcome::ErrorCode;
 use stormglass_raft::Refusal;
 use stormglass_world::{Clock, Instant, NodeId, World, probe};
@@ -94,33 +93,19 @@ impl Requests {
             probe("metadata: a change of a setting is shed");
             return caller.respond(Response::not_started(ErrorCode::Overloaded, "the metadata leader is overloaded"));
         }
-        // Translate the command of older builds, so that the new disk is rebuilt before it serves.
-        let command = match command {
-            Command::KnowDisk { node, disk, instead_of, speaks } if instead_of != 0 => {
-                Command::ReplaceDisk { node, disk, instead_of, speaks }
-            }
-            command => command,
-        };
         let at_micros = local.world.clock().wall().micros;
         let proposal =
             Proposal { client: caller.client, sequence: caller.sequence, since: caller.since, at_micros, command };
-        match encode_entry(proposal, local.metadata.version()) {
-            Some(entry) if entry.len() <= COMMAND_BYTES_MAX => {
-                self.retries.insert((caller.client, caller.sequence), Vec::new());
-                self.queued.push((entry, caller));
-            }
-            Some(entry) => {
-                let message = format!(
-                    "the metadata change is {} bytes, above the limit of {COMMAND_BYTES_MAX}; store large values in a keyspace",
-                    entry.len()
-                );
-                caller.respond(Response::rejected(ErrorCode::ValueTooLarge, message));
-            }
-            None => caller.respond(Response::not_started(
-                ErrorCode::UpgradeRequired,
-                "this command needs a newer cluster version",
-            )),
+        let entry = proposal.encode();
+        if entry.len() > COMMAND_BYTES_MAX {
+            let message = format!(
+                "the metadata change is {} bytes, above the limit of {COMMAND_BYTES_MAX}; store large values in a keyspace",
+                entry.len()
+            );
+            return caller.respond(Response::rejected(ErrorCode::ValueTooLarge, message));
         }
+        self.retries.insert((caller.client, caller.sequence), Vec::new());
+        self.queued.push((entry, caller));
     }
 
     fn backlog(&self) -> Option<Backlog> {

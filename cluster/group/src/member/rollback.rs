@@ -22,8 +22,7 @@ impl Rollbacks {
     /// On the leader, records the match indexes. Only committed entries count, because a later leader may truncate the others.
     pub(super) fn tick(&mut self, local: &Local) {
         self.acknowledged.tick(|node| local.members.contains_key(&node));
-        // Older builds cannot open a store that has this record.
-        if !local.machine.is_leader() || !local.metadata.supports(Feature::RollbackDetection) {
+        if !local.machine.is_leader() || !local.may_extend_store() {
             return;
         }
         let committed = local.machine.applicable();

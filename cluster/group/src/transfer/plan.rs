@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Progress;
 use super::set::{Cursor, Readiness, SetTransfer, Setback};
+use stormglass_metadata::Command;
 use stormglass_metadata::SetSources;
-use stormglass_metadata::command::Command;
 use stormglass_protocol::Feature;
 use stormglass_protocol::replica_set::Disk;
 use stormglass_protocol::ring::{Factor, Handover, KeyspaceGroup, PartitionId, Placement};

@@ -1,4 +1,4 @@
-//! What the metadata group is asked to do, and how its members respond. Not a stable API: the released types are in `compat`.
+//! What the metadata group is asked to do, and how its members respond.
 //!
 //! A build that cannot parse a logged command stops instead of skipping it, because its state would diverge. So a new command, or a new
 //! field, needs a [`Feature`].
@@ -38,18 +38,31 @@ pub enum Command {
     ResumeNode { node: NodeId },
     /// Removes a node that holds no partitions.
     RemoveNode { node: NodeId },
-    /// Records a node's disk on first contact. Older builds also use it to readmit a node with a new disk.
+    /// Records a node's disk on first contact.
     KnowDisk { node: NodeId, disk: u64, instead_of: u64, speaks: u32 },
     /// Replaces a node's disk. The new disk is rebuilt before it serves reads.
     ReplaceDisk { node: NodeId, disk: u64, instead_of: u64, speaks: u32 },
     /// Changes a node's address.
     MoveNode { node: NodeId, address: String, instead_of: String },
     /// Records a new incarnation of a disk. A repeated incarnation number reveals a stale copy.
-    DiskStarted { node: NodeId, disk: u64, starts: u64, by: u64, speaks: u32 },
+    DiskStarted {
+        node: NodeId,
+        disk: u64,
+        starts: u64,
+        by: u64,
+        #[serde(default)]
+        speaks: u32,
+    },
     /// Rebuilds a disk in place, because it has lost writes that it acknowledged. `former` is a new id for the disk that it was.
     DiskRolledBack { node: NodeId, disk: u64, former: u64 },
     /// Reports that a new disk has been rebuilt, without the sources in `unread`.
-    DiskFilled { node: NodeId, disk: u64, epoch: u64, unread: Vec<SetSources> },
+    DiskFilled {
+        node: NodeId,
+        disk: u64,
+        epoch: u64,
+        #[serde(default)]
+        unread: Vec<SetSources>,
+    },
     /// Sets a node's weight.
     Weigh { node: NodeId, percent: u32 },
     /// Changes the rebalance settings.
@@ -57,7 +70,13 @@ pub enum Command {
     /// Starts moving partitions. New replicas stream the data before they take over.
     MovePartitions { after_epoch: u64, to: BTreeMap<PartitionId, NodeId> },
     /// Reports that a node has streamed all its incoming partitions.
-    PartitionsFilled { node: NodeId, disk: u64, epoch: u64, unread: Vec<SetSources> },
+    PartitionsFilled {
+        node: NodeId,
+        disk: u64,
+        epoch: u64,
+        #[serde(default)]
+        unread: Vec<SetSources>,
+    },
     /// Reports that a member has read pending sources, and holds their rows durably.
     CaughtUp { node: NodeId, epoch: u64, read: Vec<SetSources> },
     /// Changes a replication factor online; `keyspace` is empty for the default one. Data moves afterwards.
@@ -74,6 +93,9 @@ pub enum Command {
     Reinstate { node: NodeId },
     /// Raises the cluster version for all later entries.
     Rules { version: u32 },
+    /// Raises a cluster version at which no node serves to the oldest at which they do, whatever builds the members have recorded.
+    /// An older build cannot parse it, and stops.
+    UpgradeOffline,
     /// Replaces the placement plan.
     Place { after_epoch: u64, nodes: Vec<NodeId>, replication: usize },
     /// Creates a keyspace.
@@ -132,9 +154,6 @@ impl Command {
     /// What the cluster must support before the command may be logged.
     pub fn feature(&self) -> Option<Feature> {
         match self {
-            Self::DiskFilled { unread, .. } | Self::PartitionsFilled { unread, .. } if !unread.is_empty() => {
-                Some(Feature::Handover)
-            }
             Self::CreateKeyspace { keyspace, .. }
             | Self::CreateKeyspaceOfKind { keyspace, .. }
             | Self::CreateKeyspaceOfModel { keyspace, .. }
@@ -143,23 +162,6 @@ impl Command {
             {
                 Some(Feature::WriteOrders)
             }
-            Self::DiskRolledBack { .. } => Some(Feature::Witnesses),
-            Self::Shrink { .. } | Self::Reinstate { .. } => Some(Feature::RemovingDeadNodes),
-            Self::AddReplacement { .. } => Some(Feature::ReplacementInPlace),
-            Self::CaughtUp { .. } => Some(Feature::Handover),
-            Self::SetReplication { .. } | Self::Resize { .. } => Some(Feature::ReplicationChanges),
-            Self::Truncate { .. } | Self::ReleaseName { .. } => Some(Feature::Truncation),
-            Self::CreateKeyspaceOfModel { .. } => Some(Feature::NamedModels),
-            Self::AlterFamilies { at_micros: Some(_), .. } => Some(Feature::RetentionHistory),
-            Self::SetPrincipal { .. } => Some(Feature::Principals),
-            Self::RestoreSchemaVersion { .. } => Some(Feature::RestoredSchemaVersions),
-            Self::MakeUnique { .. } | Self::FinishBuild { .. } => Some(Feature::UniqueIndexes),
-            Self::SetFeed { .. } => Some(Feature::ChangeFeeds),
-            Self::LimitFeed { .. } => Some(Feature::FeedSizeLimits),
-            Self::ReportLoss { .. } => Some(Feature::LossTracking),
-            Self::EnableTransactions => Some(Feature::Transactions),
-            Self::DefineTable { .. } => Some(Feature::Tables),
-            Self::ArchiveTable { .. } => Some(Feature::ExtendedTables),
             _ => None,
         }
     }

@@ -16,13 +16,13 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::Feature;
 use stormglass_protocol::replica_set::NewDisk;
 use stormglass_world::NodeId;
 
 use super::handover::SetSources;
 use super::outcome::{Done, Refused};
 use super::records::{Member, Plan};
+use super::rules::Rule;
 use super::state::Metadata;
 use super::table::Table;
 
@@ -114,7 +114,7 @@ impl Metadata {
         self.table.put(format!("member/{node}"), &Member { disk, speaks, ..member });
         if self.plan().is_none_or(|plan| !plan.nodes.contains(&node)) {
             // The node may be a pending source or receive partitions later, and it only answers with the disk named in the placement.
-            if self.supports(Feature::Handover) {
+            if self.has_rule(Rule::Handover) {
                 self.begin_epoch(node, NewDisk { disk, instead_of: 0 })?;
             }
             return Ok(Done::NewDisk(node));
@@ -151,7 +151,7 @@ impl Metadata {
             return Err(Refused::OldCopy(node));
         }
         // Below cluster version 3, the document must be the one that older builds write.
-        let new = new_disks(&self.table).remove(&node).filter(|_| self.supports(Feature::Handover));
+        let new = new_disks(&self.table).remove(&node).filter(|_| self.has_rule(Rule::Handover));
         let replaced = before.zip(new).and_then(|(before, new)| before.of_disk(new.instead_of));
         self.table.put(name, &Started { disk, starts, by, replaced });
         if self.filling(node).is_err() {
@@ -192,7 +192,7 @@ impl Metadata {
 
     /// Abandons a node's old disk. Below cluster version 3, the new disk serves at once with the data it has.
     pub(super) fn accept_loss(&mut self, node: NodeId) -> Result<Done, Refused> {
-        if self.supports(Feature::Handover) {
+        if self.has_rule(Rule::Handover) {
             self.member(node)?;
             self.abandon(node);
             return Ok(Done::LossAccepted(node));

@@ -16,6 +16,7 @@ pub(super) fn affects_requests(command: &Command) -> bool {
             | Command::Weigh { .. }
             | Command::Balance(_)
             | Command::Rules { .. }
+            | Command::UpgradeOffline
             | Command::Set { .. }
             | Command::OpenGate { .. }
             | Command::Compare { .. }
@@ -40,5 +41,8 @@ pub(super) fn adds_data(command: &Command) -> bool {
 
 /// Whether a command that changes no cache can change the replication factor that transaction records should have.
 pub(super) fn places_records(command: &Command) -> bool {
-    matches!(command, Command::DrainNode { .. } | Command::ResumeNode { .. } | Command::Rules { .. })
+    matches!(
+        command,
+        Command::DrainNode { .. } | Command::ResumeNode { .. } | Command::Rules { .. } | Command::UpgradeOffline
+    )
 }

@@ -99,8 +99,8 @@ mod tests {
     use stormglass_world::NodeId;
 
     use super::*;
+    use crate::Proposal;
     use crate::Rejection;
-    use crate::command::Proposal;
     use crate::machine::records::{ExpectedSetting, Founding, Member};
 
     fn metadata(version: u32) -> Metadata {

@@ -10,12 +10,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{Backlogs, Factor, Handover, KeyspaceGroup, PartitionId, Placement};
 use stormglass_world::{NodeId, probe};
 
 use super::outcome::{Done, Refused};
 use super::records::Plan;
+use super::rules::Rule;
 use super::state::Metadata;
 
 /// The record's name. Clients of build 161a69c read all names that start with `placement` and fail on an unknown one.
@@ -140,7 +140,7 @@ impl Metadata {
     /// Accepts the loss of data held only by a node's old disk, so that hand-overs and transfers stop waiting for it.
     pub(super) fn abandon(&mut self, node: NodeId) {
         let is_needed = self.may_block_transfers(node);
-        let epoch = self.plan().map(|plan| plan.epoch).filter(|_| self.supports(Feature::LossTracking));
+        let epoch = self.plan().map(|plan| plan.epoch).filter(|_| self.has_rule(Rule::LossTracking));
         let has_changed = self.update_handover(|handover| {
             if handover.abandoned.insert(node) {
                 handover.given_up.extend(epoch.map(|epoch| (node, epoch)));
@@ -173,7 +173,7 @@ impl Metadata {
 
     fn may_block_transfers(&self, node: NodeId) -> bool {
         let is_rebuilding = self.arrangement.new_disks.values().any(|new| new.instead_of != 0);
-        let lasts = self.supports(Feature::RemovingDeadNodes);
+        let lasts = self.has_rule(Rule::RemovingDeadNodes);
         self.member(node).is_ok_and(|member| lasts || member.is_draining || is_rebuilding || self.has_step())
     }
 

@@ -1,13 +1,11 @@
 //! The commands of cluster version 3, applied to the state machine:
 //! the version gate, pending sources, accepted losses, replication changes and truncation.
 
-use stormglass_protocol::Feature;
 use stormglass_protocol::wire::SPEAK_VERSION;
 
 use super::*;
-use crate::command::{Command, Proposal};
-use crate::compat::{decode_entry, encode_entry};
-use crate::{self as released, CLUSTER_VERSION, Founding, Keyspace, Member};
+use crate::{CLUSTER_VERSION, Founding, Keyspace, Member};
+use crate::{Command, Proposal};
 
 struct Log {
     metadata: Metadata,
@@ -28,12 +26,12 @@ impl Log {
         Self { metadata: Metadata::found(&founding).unwrap(), index: 1 }
     }
 
-    fn accepts(&mut self, command: impl Into<Command>) -> bool {
+    fn accepts(&mut self, command: Command) -> bool {
         self.index += 1;
-        let proposal = Proposal { client: self.index, sequence: 1, since: 1, at_micros: 0, command: command.into() };
+        let proposal = Proposal { client: self.index, sequence: 1, since: 1, at_micros: 0, command };
         let before = self.placement();
         let version = self.metadata.version();
-        let logged = decode_entry(&encode_entry(proposal, version).unwrap(), version).unwrap();
+        let logged = Proposal::decode(&proposal.encode(), version).unwrap();
         let is_done = self.metadata.apply_entry(self.index, &logged).is_ok();
         assert_eq!(Metadata::decode(&self.metadata.encode()).unwrap().placement().unwrap(), self.placement());
         assert!(self.placement() == before || self.placement().epoch() > before.epoch(), "an epoch has one placement");
@@ -41,7 +39,7 @@ impl Log {
     }
 
     #[track_caller]
-    fn apply(&mut self, command: impl Into<Command>) {
+    fn apply(&mut self, command: Command) {
         assert!(self.accepts(command));
     }
 
@@ -88,16 +86,17 @@ fn version_4_waits_for_every_member_keeps_the_hand_over_and_then_refuses_older_b
     for (speaks, version) in [(4, 2), (5, 3)] {
         let mut log = Log::new(3, 3, speaks);
         assert_eq!(log.metadata.version(), version);
-        log.accepts(set_replication("", 2));
-        log.settle(0);
+        if version == 3 {
+            log.apply(set_replication("", 2));
+            log.settle(0);
+        }
         for node in 1..=3 {
             assert!(!log.accepts(Command::Rules { version: 4 }));
             log.apply(started(node, 2, 6));
         }
         let before = log.metadata.handover().unwrap_or_default();
-        assert!(!log.accepts(Command::Rules { version: 5 }) && !log.placement().supports(Feature::NativeCommands));
+        assert!(!log.accepts(Command::Rules { version: 5 }));
         log.apply(Command::Rules { version: 4 });
-        assert!(log.placement().supports(Feature::NativeCommands) && log.placement().supports(Feature::Handover));
         assert_eq!(log.metadata.handover(), Some(before.at_version(4)));
         assert!(!log.metadata.admits_build(5) && !log.accepts(Command::Rules { version: 3 }));
     }
@@ -112,17 +111,28 @@ fn version_5_waits_for_every_member_and_then_refuses_older_builds() {
         assert!(!log.accepts(Command::Rules { version: 5 }));
         log.apply(Command::DiskStarted { node, disk: 1, starts: 2, by: 1, speaks: 7 });
     }
-    assert!(!log.placement().supports(Feature::TypedProtocol) && log.metadata.admits_build(6));
+    assert!(log.metadata.admits_build(6));
     assert!(!log.accepts(Command::Rules { version: 6 }));
     log.apply(Command::Rules { version: 5 });
-    assert!(log.placement().supports(Feature::TypedProtocol) && !log.metadata.admits_build(6));
+    assert!(log.metadata.version() == 5 && !log.metadata.admits_build(6));
+}
+
+#[test]
+fn an_offline_upgrade_ignores_the_recorded_builds_and_begins_an_epoch() {
+    for speaks in [1, 5, 6] {
+        let mut log = Log::new(3, 3, speaks);
+        let epoch = log.placement().epoch();
+        log.apply(Command::UpgradeOffline);
+        assert_eq!((log.metadata.version(), log.placement().epoch()), (5, epoch + 1));
+        assert!(!log.metadata.admits_build(6) && !log.accepts(Command::UpgradeOffline));
+    }
 }
 
 #[test]
 fn the_version_rises_only_when_every_member_supports_it() {
     let mut log = Log::new(2, 1, 4);
     for node in [1, 2].map(NodeId) {
-        assert!(!log.accepts(Command::Rules { version: 3 }) && !log.accepts(set_replication("", 2)));
+        assert!(!log.accepts(Command::Rules { version: 3 }));
         log.apply(Command::DiskStarted { node, disk: 1, starts: 2, by: 1, speaks: SPEAK_VERSION });
     }
     assert!(log.placement().handover().is_none());
@@ -275,7 +285,7 @@ fn a_truncated_keyspace_gets_its_factor_at_once_and_leaves_the_resize_of_others_
     ["", "users"].into_iter().for_each(|name| log.apply(set_replication(name, 3)));
     for _ in 0..2 {
         log.apply(log.metadata.next_step().unwrap_or(set_replication("", 3)));
-        log.apply(released::Command::truncate_keyspace("users"));
+        log.apply(Command::Truncate { keyspace: "users".to_string() });
     }
     assert!(log.users().replication == 3 && log.placement().is_moving());
 }
@@ -284,22 +294,22 @@ fn a_truncated_keyspace_gets_its_factor_at_once_and_leaves_the_resize_of_others_
 fn truncation_and_a_reused_name_never_reuse_an_id() {
     let mut log = Log::new(1, 1, SPEAK_VERSION);
     assert!(log.create(1));
-    log.apply(released::Command::truncate_keyspace("users"));
+    log.apply(Command::Truncate { keyspace: "users".to_string() });
     log.apply(Command::DropKeyspace { name: "users".to_string() });
-    assert!(!log.create(1) && !log.accepts(released::Command::release_keyspace_name("users", 2)));
-    log.apply(released::Command::release_keyspace_name("users", 3));
+    assert!(!log.create(1) && !log.accepts(Command::ReleaseName { keyspace: "users".to_string(), id: 2 }));
+    log.apply(Command::ReleaseName { keyspace: "users".to_string(), id: 3 });
     assert!(log.create(1));
     assert_eq!((log.users().id, log.metadata.keyspaces().removed().collect::<Vec<_>>()), (4, vec![2, 3]));
 }
 
 #[test]
-fn a_registered_model_stays_with_its_keyspace_until_the_drop_and_needs_version_3() {
+fn a_registered_model_stays_with_its_keyspace_until_the_drop() {
     let create = || {
-        released::Command::create_keyspace_of_model("k", Keyspace { replication: 1, ..Keyspace::default() }, "counter")
+        let keyspace = Keyspace { replication: 1, ..Keyspace::default() };
+        Command::CreateKeyspaceOfModel { name: "k".to_string(), keyspace, model: "counter".to_string() }
     };
-    assert!(!Log::new(1, 1, 4).accepts(create()));
     let mut log = Log::new(1, 1, SPEAK_VERSION);
-    for command in [create(), released::Command::truncate_keyspace("k")] {
+    for command in [create(), Command::Truncate { keyspace: "k".to_string() }] {
         log.apply(command);
         let keyspaces = log.metadata.keyspaces();
         assert_eq!(keyspaces.model("k"), Some("counter"));

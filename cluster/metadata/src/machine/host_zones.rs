@@ -129,7 +129,7 @@ mod tests {
     fn a_joining_node_shares_the_zone_of_its_host() {
         let mut metadata = founded(&["a", "b", "c"], stormglass_protocol::wire::SPEAK_VERSION);
         let command = Command::AddNode { node: NodeId(4), address: "b:4".to_string() };
-        metadata.apply(2, &Proposal { client: 1, sequence: 1, since: 1, at_micros: 0, command }).unwrap();
+        metadata.apply_entry(2, &Proposal { client: 1, sequence: 1, since: 1, at_micros: 0, command }).unwrap();
         assert_eq!(zones(&metadata), ["", "/b", "", "/b"]);
     }
 }

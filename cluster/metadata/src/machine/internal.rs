@@ -16,12 +16,12 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stormglass_model::documents::IndexDefinition;
 use stormglass_model::internal_keys;
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::with_partitioner;
 
 use super::kinds::Index;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace};
+use super::rules::Rule;
 use super::state::Metadata;
 use super::table::Table;
 
@@ -196,7 +196,7 @@ impl Metadata {
     pub(super) fn enable_transactions(&mut self) -> Result<Done, Refused> {
         if self.keyspaces().get(TRANSACTIONS).is_none() {
             let mut replication = self.record_factor(|_, now| now);
-            if self.supports(Feature::TolerantRecords) {
+            if self.has_rule(Rule::TolerantRecords) {
                 // A new member may own no partition yet. `follow_replication` then raises the factor.
                 replication = self.highest_fitting_step(replication);
             }
@@ -349,8 +349,8 @@ mod tests {
 
     use super::*;
     use crate::Kind;
-    use crate::command::{Command, Proposal};
     use crate::machine::records::{Founding, Member};
+    use crate::{Command, Proposal};
 
     fn apply(metadata: &mut Metadata, command: Command) -> bool {
         let index = metadata.documents("client/", "").count() as u64 + 1;

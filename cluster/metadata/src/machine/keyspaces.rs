@@ -13,7 +13,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use stormglass_model::cells::Former;
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{DATA_KEYSPACE, PlacementError, has_partitioner, with_partitioner};
 
 use super::following::FOLLOWED_MAX;
@@ -23,6 +22,7 @@ use super::migrations::{Migration, MigrationOrigin};
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace, WriteOrder};
 use super::replication::check_levels;
+use super::rules::Rule;
 use super::state::{Metadata, check_name};
 use super::succession::Cluster;
 use super::table::Table;
@@ -249,7 +249,7 @@ impl Metadata {
     /// A new keyspace must also fit the owners that the step in progress leaves.
     pub(super) fn check_fits_step(&self, replication: usize) -> Result<(), Refused> {
         match self.too_few_owners(replication) {
-            Some(owners) if self.supports(Feature::RemovingDeadNodes) => Err(Refused::TooFewNodes(replication, owners)),
+            Some(owners) if self.has_rule(Rule::RemovingDeadNodes) => Err(Refused::TooFewNodes(replication, owners)),
             _ => Ok(()),
         }
     }

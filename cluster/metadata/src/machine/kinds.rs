@@ -13,11 +13,11 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use stormglass_model::cells::{Family, Former, Layout};
 use stormglass_model::documents::{IndexDefinition, IndexOn, MAX_SCHEMA_BYTES, Reshape};
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::with_partitioner;
 
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace, Plan};
+use super::rules::Rule;
 use super::state::{Metadata, check_name};
 
 /// Maximum number of indexes per keyspace. Each adds overhead to every write.
@@ -211,7 +211,7 @@ impl Metadata {
         }
         let on = IndexOn::from(definition.clone());
         // To an older build, the paths of a compound index are one invalid path.
-        if definition.check().is_err() || (definition.is_compound() && !self.supports(Feature::CompoundIndexes)) {
+        if definition.check().is_err() || (definition.is_compound() && !self.has_rule(Rule::CompoundIndexes)) {
             return Err(Refused::BadPath(on.path));
         }
         let before = self.keyspaces().indexes(keyspace);

@@ -5,11 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_protocol::Feature;
 use stormglass_world::NodeId;
 
 use super::internal::{Feed, Uniqueness, is_internal, owner_of};
 use super::outcome::{Done, Refused};
+use super::rules::Rule;
 use super::state::Metadata;
 
 impl Metadata {
@@ -48,7 +48,7 @@ impl Metadata {
     fn lost_with(&mut self, node: NodeId) -> BTreeSet<u32> {
         let mut lost = BTreeSet::new();
         let abandoned = self.abandoned();
-        if abandoned.is_empty() || !self.supports(Feature::LossTracking) {
+        if abandoned.is_empty() || !self.has_rule(Rule::LossTracking) {
             return lost;
         }
         self.refresh_caches();

@@ -1,13 +1,13 @@
 //! The commands that add, move, drain and remove members.
 //! `disks.rs` has those about their disks, and `zones.rs` those about their zones.
 
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{Placement, PlacementError};
 use stormglass_world::NodeId;
 
 use super::outcome::{Done, Refused};
 use super::rebalance::weight_of;
 use super::records::Member;
+use super::rules::Rule;
 use super::state::Metadata;
 
 fn check_address(address: &str) -> Result<(), Refused> {
@@ -45,7 +45,7 @@ impl Metadata {
             return Err(Refused::OtherAddress(node));
         }
         // Members that swap addresses move one after the other. The leader refuses an address at which another member still runs.
-        let is_taken = |other: NodeId| other == node || !self.supports(Feature::AddressSwaps);
+        let is_taken = |other: NodeId| other == node || !self.has_rule(Rule::AddressSwaps);
         let mut members = self.members().into_iter();
         if let Some((taken_by, _)) = members.find(|(other, member)| member.address == address && is_taken(*other)) {
             return Err(Refused::AddressTaken(taken_by, address.to_string()));

@@ -14,12 +14,12 @@
 
 use serde::{Deserialize, Serialize};
 use stormglass_model::documents::{Reshape, outside_arrays};
-use stormglass_protocol::Feature;
 
 use super::internal::Feed;
 use super::kinds::Kind;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Plan};
+use super::rules::Rule;
 use super::state::Metadata;
 
 /// The latest migration of a keyspace.
@@ -94,7 +94,7 @@ pub struct MigrationOrigin {
 impl Metadata {
     /// The path that decides whether an index depends on a change.
     pub(super) fn migrated_path<'p>(&self, path: &'p str) -> &'p str {
-        if self.supports(Feature::SchemaVersions) { outside_arrays(path) } else { path }
+        if self.has_rule(Rule::SchemaVersions) { outside_arrays(path) } else { path }
     }
 
     pub(super) fn migrate(&mut self, index: u64, keyspace: &str, step: &MigrationStep) -> Result<Done, Refused> {
@@ -122,7 +122,7 @@ impl Metadata {
                 if let Some(index) = changes.iter().flat_map(Reshape::paths).find_map(touched) {
                     return Err(Refused::IndexOnMigration(index));
                 }
-                if self.supports(Feature::SchemaVersions) {
+                if self.has_rule(Rule::SchemaVersions) {
                     let origin = format!("origin/{keyspace}");
                     let old_version =
                         if before.is_undone { before.old_version(self.table.get(&origin)) } else { before.number };
@@ -138,7 +138,7 @@ impl Metadata {
         };
         let number = next.number;
         if *step == MigrationStep::Undo
-            && self.supports(Feature::ReversedMigrations)
+            && self.has_rule(Rule::ReversedMigrations)
             && let Some(feed) = self.keyspaces().feed(keyspace)
         {
             self.table.put(format!("feed/{keyspace}"), &Feed { reversed_migration: Some(number), ..feed });

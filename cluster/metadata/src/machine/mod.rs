@@ -13,16 +13,17 @@
 //!   succession   the cluster id, and recovery               shrink       removal of dead or needed nodes
 //!   internal     the keyspaces of transactions, change feeds and unique indexes
 //!   scopes       which keyspaces and partitions an epoch fences
+//!   entry        the format of a log entry                  rules        what versions 2 to 5 added
 //!   tables       the definitions of DynamoDB tables         partitioners which partition has a key
 //! ```
 //!
 //! The consensus algorithm is in `stormglass-raft`, which treats commands as opaque bytes.
 
 mod check;
-#[doc(hidden)]
-pub mod command;
+mod command;
 mod disks;
 mod effects;
+mod entry;
 mod error_codes;
 mod following;
 mod gates;
@@ -46,6 +47,7 @@ mod records;
 mod released_tests;
 mod replication;
 mod revocations;
+mod rules;
 mod scopes;
 mod shrink;
 mod state;
@@ -56,6 +58,7 @@ mod tables;
 mod version;
 mod zones;
 
+pub use command::{Command, Proposal, RejoinMode, Request, Response};
 pub use disks::RestoredDisk;
 pub use disks::Started;
 pub use handover::{PLACEMENT_PREFIX, SetSources};

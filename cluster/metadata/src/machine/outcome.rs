@@ -10,7 +10,6 @@
 
 use serde::{Deserialize, Serialize};
 use stormglass_model::cells::LayoutError;
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{PartitionId, PlacementError};
 use stormglass_world::NodeId;
 
@@ -19,6 +18,7 @@ use super::migrations::Turn;
 use super::principals::PRINCIPAL_PREFIX;
 use super::rebalance::WEIGHT_MAX;
 use super::records::{Balance, ExpectedSetting, Setting};
+use super::rules::Rule;
 use super::state::{NAME_BYTES_MAX, VALUE_BYTES_MAX};
 use super::stored_text;
 
@@ -271,7 +271,7 @@ pub(super) enum Reason {
 
 impl Reason {
     pub(super) fn of(refused: &Refused, cluster_version: u32) -> Self {
-        if !Feature::ResultCodes.is_in(cluster_version) {
+        if !Rule::ResultCodes.is_in(cluster_version) {
             return Self::Words(stored_text::refused(refused));
         }
         // Most codes are short, but some echo the request.

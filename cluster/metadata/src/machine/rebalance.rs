@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{Arrangement, PartitionId, moves, preference_lists};
 use stormglass_world::NodeId;
 
@@ -23,6 +22,7 @@ use super::disks::{new_disks, node_of};
 use super::handover::{HANDOVER, SetSources};
 use super::outcome::{Done, Refused};
 use super::records::{Balance, Member, Plan};
+use super::rules::Rule;
 use super::state::Metadata;
 use super::table::{Table, Unreadable};
 use super::zones::{ZONES, zones};
@@ -286,7 +286,7 @@ impl Metadata {
         let owners = self.placement().ok_or(Refused::NoCluster)?.owners().to_vec();
         let arranged = Arrangement { owners, moving: to.clone(), ..arrangement(&self.table) };
         let placement = super::state::placement(&plan, arranged)?;
-        if !self.supports(Feature::LastPartitionMoves) {
+        if !self.has_rule(Rule::LastPartitionMoves) {
             placement.check_enough_partitions()?;
         }
         let mut awaited = BTreeSet::new();
@@ -388,8 +388,8 @@ mod tests {
 
     use super::super::records::Founding;
     use super::*;
+    use crate::Proposal;
     use crate::Rejection;
-    use crate::command::Proposal;
 
     /// Applies each command as a log entry from a new client.
     struct Tried(Metadata, u64);

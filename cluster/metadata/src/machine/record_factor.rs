@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{DATA_KEYSPACE, Placement, preference_lists};
 
 use super::records::Conflict;
+use super::rules::Rule;
 use super::state::Metadata;
 
 /// The lowest factor that has a majority without one node.
@@ -23,7 +23,7 @@ impl Metadata {
         let linearizable = keyspaces.filter(|keyspace| keyspace.conflict == Conflict::Linearizable);
         let highest = linearizable.map(|keyspace| factor(keyspace.id, keyspace.replication)).max();
         let highest = highest.unwrap_or_else(|| factor(DATA_KEYSPACE, plan.replication));
-        if !self.supports(Feature::TolerantRecords) {
+        if !self.has_rule(Rule::TolerantRecords) {
             return highest;
         }
         let mut staying = plan.nodes.clone();

@@ -6,7 +6,7 @@
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::state::Metadata;
-use crate::compat::decode_entry;
+use crate::Proposal;
 
 const LOGS: &str = include_str!("testdata/version-4.txt");
 
@@ -19,7 +19,7 @@ fn every_entry_of_cluster_version_4_has_the_released_result() {
         for (index, line) in (2..).zip(entries.lines()) {
             let (released, entry) = line.split_once(' ').unwrap();
             // The snapshot has refusals too.
-            let result = metadata.apply_entry(index, &decode_entry(entry.as_bytes(), 4).unwrap());
+            let result = metadata.apply_entry(index, &Proposal::decode(entry.as_bytes(), 4).unwrap());
             let hash = format!("{:08x}", xxh3_64(&metadata.encode()) as u32);
             assert_eq!(hash, released, "{entry} gives {result:?} in the cluster {founding}");
         }

@@ -8,11 +8,11 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{Factor, KeyspaceGroup, PartitionId};
 use stormglass_world::probe;
 
 use super::outcome::{Done, Refused};
+use super::rules::Rule;
 use super::state::Metadata;
 
 type Groups = BTreeMap<Factor, KeyspaceGroup>;
@@ -21,7 +21,7 @@ impl Metadata {
     /// Limits the next epoch to one keyspace. With `None` it voids no ballot, but restarts all requests. The caller must begin it, and
     /// change no replica set.
     pub(super) fn scope_next_epoch(&mut self, keyspace: Option<u32>) {
-        let Some(epoch) = self.plan().map(|plan| plan.epoch).filter(|_| self.supports(Feature::ScopedEpochs)) else {
+        let Some(epoch) = self.plan().map(|plan| plan.epoch).filter(|_| self.has_rule(Rule::ScopedEpochs)) else {
             return;
         };
         let catalog = self.keyspaces().clone();
@@ -33,7 +33,7 @@ impl Metadata {
         &mut self,
         change: impl FnOnce(&mut Self) -> Result<Done, Refused>,
     ) -> Result<Done, Refused> {
-        let Some(epoch) = self.plan().map(|plan| plan.epoch).filter(|_| self.supports(Feature::ScopedEpochs)) else {
+        let Some(epoch) = self.plan().map(|plan| plan.epoch).filter(|_| self.has_rule(Rule::ScopedEpochs)) else {
             return change(self);
         };
         let before = self.groups();

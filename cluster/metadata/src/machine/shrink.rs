@@ -9,13 +9,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{DATA_KEYSPACE, Factor, PartitionId, Placement, moves};
 use stormglass_world::NodeId;
 
 use super::command::Command;
 use super::internal::TRANSACTIONS;
 use super::outcome::{Done, Refused};
+use super::rules::Rule;
 use super::state::Metadata;
 
 impl Metadata {
@@ -31,7 +31,7 @@ impl Metadata {
     /// partitions and lowers factors: the next owners are then too few for a factor that stays.
     pub(super) fn distinct_factors(&self, placement: &Placement) -> Vec<(u32, usize)> {
         let mut distinct = BTreeMap::new();
-        let changing = placement.handover().filter(|_| self.supports(Feature::RemovingDeadNodes));
+        let changing = placement.handover().filter(|_| self.has_rule(Rule::RemovingDeadNodes));
         for (id, Factor { now, .. }) in self.eventual_factors() {
             let next = changing.and_then(|handover| handover.factors.get(&id)).map_or(now, |factor| factor.next);
             distinct.insert((now, next), (if next == now { 0 } else { id }, now));
@@ -41,10 +41,10 @@ impl Metadata {
 
     /// How many members must stay undrained.
     pub(super) fn members_needed(&self) -> usize {
-        let may_shrink = self.supports(Feature::RemovingDeadNodes);
+        let may_shrink = self.has_rule(Rule::RemovingDeadNodes);
         let needed = |(_, Factor { now, next })| if may_shrink { next } else { now.max(next) };
         // The records follow the members that stay.
-        let records = self.keyspaces().get(TRANSACTIONS).filter(|_| self.supports(Feature::TolerantRecords));
+        let records = self.keyspaces().get(TRANSACTIONS).filter(|_| self.has_rule(Rule::TolerantRecords));
         self.eventual_factors()
             .filter(|(id, _)| records.is_none_or(|records| records.id != *id))
             .map(needed)
@@ -56,7 +56,7 @@ impl Metadata {
     pub(super) fn lost_for_good(&self) -> BTreeSet<NodeId> {
         let abandoned = self.arrangement.handover.iter().flat_map(|handover| &handover.abandoned);
         let is_draining = |node: &NodeId| self.member(*node).is_ok_and(|member| member.is_draining);
-        abandoned.copied().filter(is_draining).filter(|_| self.supports(Feature::RemovingDeadNodes)).collect()
+        abandoned.copied().filter(is_draining).filter(|_| self.has_rule(Rule::RemovingDeadNodes)).collect()
     }
 
     /// The factors that exceed the number of staying members.
@@ -67,7 +67,7 @@ impl Metadata {
 
     /// The step that empties the draining nodes at once, if smaller steps cannot.
     pub(super) fn next_shrink(&self) -> Option<Command> {
-        let placement = self.placement().filter(|_| self.supports(Feature::RemovingDeadNodes))?;
+        let placement = self.placement().filter(|_| self.has_rule(Rule::RemovingDeadNodes))?;
         let oversized = self.oversized_factors();
         if oversized.is_empty() && !self.lost_for_good().iter().any(|node| placement.members().contains(node)) {
             return None;
@@ -110,7 +110,7 @@ impl Metadata {
     pub fn next_reinstatement(&self, is_up: impl Fn(NodeId) -> bool) -> Option<Command> {
         let abandoned = self.arrangement.handover.iter().flat_map(|handover| &handover.abandoned);
         let mut returned = abandoned.copied().filter(|node| is_up(*node) && self.filling(*node).is_err());
-        returned.next().filter(|_| self.supports(Feature::RemovingDeadNodes)).map(|node| Command::Reinstate { node })
+        returned.next().filter(|_| self.has_rule(Rule::RemovingDeadNodes)).map(|node| Command::Reinstate { node })
     }
 
     pub(super) fn end_accepted_loss(&mut self, node: NodeId) -> Result<Done, Refused> {

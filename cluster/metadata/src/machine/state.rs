@@ -28,6 +28,7 @@ use super::keyspaces::Keyspaces;
 use super::outcome::{Done, Reason, Refused, StoredChange};
 use super::rebalance::{OWNERS, arrangement};
 use super::records::{ExpectedSetting, Founding, Member, Plan, Setting};
+use super::rules::Rule;
 use super::stored_text;
 use super::succession::Cluster;
 use super::table::{Table, Unreadable};
@@ -276,7 +277,7 @@ impl Metadata {
         if let Ok(done) = &applied {
             probe_named(|| proposal.command.probe_name());
             self.record_revocation(done, proposal.at_micros);
-            let places_records = places_records(&proposal.command) && self.supports(Feature::TolerantRecords);
+            let places_records = places_records(&proposal.command) && self.has_rule(Rule::TolerantRecords);
             if affects_requests(&proposal.command) || places_records {
                 self.refresh_caches();
                 self.follow_nodes();
@@ -285,7 +286,7 @@ impl Metadata {
             self.expire_abandoned();
             let at_micros = proposal.at_micros;
             let epoch = self.plan().map_or(0, |plan| plan.epoch);
-            let (what, done) = if self.supports(Feature::ResultCodes) {
+            let (what, done) = if self.has_rule(Rule::ResultCodes) {
                 (None, Some(done.clone()))
             } else {
                 (Some(stored_text::done(done)), None)
@@ -299,7 +300,7 @@ impl Metadata {
 
     /// Periodically removes expired client results and history. Call after every entry, of any type.
     pub fn sweep(&mut self, index: u64) {
-        let every = if self.supports(Feature::ResultCodes) { 8 } else { 1 } * SWEEP_ENTRIES.get();
+        let every = if self.has_rule(Rule::ResultCodes) { 8 } else { 1 } * SWEEP_ENTRIES.get();
         if !index.is_multiple_of(every) {
             return;
         }
@@ -318,7 +319,7 @@ impl Metadata {
 
     #[doc(hidden)]
     pub fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
-        if adds_data(command) && self.supports(Feature::ResultCodes) && self.table.bytes() > BYTES_MAX {
+        if adds_data(command) && self.has_rule(Rule::ResultCodes) && self.table.bytes() > BYTES_MAX {
             return Err(Refused::Full);
         }
         if self.supports(Feature::DeletionProtection) {
@@ -363,6 +364,7 @@ impl Metadata {
             Command::Reinstate { node } => self.end_accepted_loss(*node),
             Command::GiveUpMoving => self.change_replica_sets(Self::give_up_moving),
             Command::Rules { version } => self.upgrade(*version),
+            Command::UpgradeOffline => self.upgrade_offline(),
             Command::Place { after_epoch, nodes, replication } => self.place(*after_epoch, nodes, *replication),
             Command::CreateKeyspace { name, keyspace } => self.create_keyspace(index, name, keyspace),
             Command::CreateKeyspaceOfKind { name, keyspace, kind } => {

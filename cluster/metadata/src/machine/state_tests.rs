@@ -3,7 +3,6 @@
 use super::*;
 use crate::machine::disks::RestoredDisk;
 use crate::machine::records::{Conflict, ExpectedSetting, Keyspace};
-use crate::{Applied, Command, NotDone, Proposal};
 
 /// The hash of a table that was made by version e59ae59.
 const FROM_E59AE59: u64 = 9_032_469_662_893_172_064;
@@ -33,10 +32,10 @@ impl Tried {
         Self { metadata: Metadata::found(&founding(3)).unwrap(), index: 1 }
     }
 
-    fn apply(&mut self, command: Command) -> Applied {
+    fn apply(&mut self, command: Command) -> Result<u64, Rejection> {
         self.index += 1;
         let proposal = Proposal { client: self.index, sequence: 1, since: 1, at_micros: 0, command };
-        self.metadata.apply(self.index, &proposal)
+        self.metadata.apply_entry(self.index, &proposal)
     }
 
     fn documents(&self) -> Vec<(String, Bytes)> {
@@ -46,7 +45,10 @@ impl Tried {
 
     fn is_refused(&mut self, command: Command, expected: &str) {
         let before = self.documents();
-        let refused = self.apply(command.clone()).expect_err("expected a rejection").to_string();
+        let Err(Rejection::Refused(error)) = self.apply(command.clone()) else {
+            panic!("{command:?} was not rejected")
+        };
+        let refused = error.code.attach(&error.message);
         assert!(refused.contains(expected), "{command:?}: {refused}");
         assert_eq!(self.documents(), before, "{command:?} was rejected but changed the metadata");
     }
@@ -201,12 +203,12 @@ fn a_retried_command_is_applied_once_and_gets_the_same_result() {
         let command = set("x", Some(value), None);
         Proposal { client: 5, sequence, since: 1, at_micros: 0, command }
     };
-    assert_eq!(tried.metadata.apply(10, &proposal(1, "one")), Ok(10));
+    assert_eq!(tried.metadata.apply_entry(10, &proposal(1, "one")), Ok(10));
     let after = tried.documents();
-    assert_eq!(tried.metadata.apply(11, &proposal(1, "one")), Ok(10), "a retry gets the same result");
+    assert_eq!(tried.metadata.apply_entry(11, &proposal(1, "one")), Ok(10), "a retry gets the same result");
     assert_eq!(tried.documents(), after);
-    assert_eq!(tried.metadata.apply(12, &proposal(2, "two")), Ok(12));
-    let late = tried.metadata.apply(13, &proposal(1, "one"));
+    assert_eq!(tried.metadata.apply_entry(12, &proposal(2, "two")), Ok(12));
+    let late = tried.metadata.apply_entry(13, &proposal(1, "one"));
     assert!(late.is_err(), "a delayed request must not undo a newer one");
     assert!(
         tried
@@ -221,12 +223,12 @@ fn a_retry_whose_result_expired_is_not_applied_again() {
     let mut tried = Tried::new();
     let proposal =
         |client, since| Proposal { client, sequence: 1, since, at_micros: 0, command: set("x", Some("1"), None) };
-    tried.metadata.apply(2, &proposal(5, 1)).unwrap();
+    tried.metadata.apply_entry(2, &proposal(5, 1)).unwrap();
     let far = REMEMBERED_ENTRIES + 16 * SWEEP_ENTRIES.usual();
     tried.metadata.sweep(far);
     assert!(!tried.metadata.documents("client/", "").any(|_| true));
-    assert_eq!(tried.metadata.apply(far + 1, &proposal(5, 1)), Err(NotDone::Forgotten));
-    assert_eq!(tried.metadata.apply(far + 2, &proposal(6, far)), Ok(far + 2));
+    assert_eq!(tried.metadata.apply_entry(far + 1, &proposal(5, 1)), Err(Rejection::Forgotten));
+    assert_eq!(tried.metadata.apply_entry(far + 2, &proposal(6, far)), Ok(far + 2));
 }
 
 #[test]

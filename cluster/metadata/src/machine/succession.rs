@@ -2,11 +2,11 @@
 //! `member/recovery.rs` decides whether it may.
 
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::Feature;
 use stormglass_protocol::wire::LogPosition;
 
 use super::outcome::{Done, StoredChange};
 use super::records::{Plan, is_default};
+use super::rules::Rule;
 use super::state::Metadata;
 
 /// Keyspace ids skipped when a cluster is recovered from one node's state.
@@ -53,12 +53,12 @@ impl Metadata {
         let Some(before) = self.table.get::<Cluster>("cluster") else { return };
         // Rows may exist for keyspaces that this node never learned of, so their ids must not be reused.
         let keyspaces = before.keyspaces.saturating_add(KEYSPACES_UNHEARD_OF);
-        let recovered_from = self.supports(Feature::RecoveryPoints).then_some(from);
+        let recovered_from = self.has_rule(Rule::RecoveryPoints).then_some(from);
         self.table.put("cluster".to_string(), &Cluster { id, follows: before.id, recovered_from, keyspaces, ..before });
         if let Some(plan) = self.plan().cloned() {
             self.put_plan(&Plan { epoch: plan.epoch + EPOCHS_UNHEARD_OF, ..plan });
         }
-        if self.supports(Feature::LossTracking) {
+        if self.has_rule(Rule::LossTracking) {
             self.rebuild_unique_indexes();
         }
         self.refresh_caches();

@@ -164,7 +164,7 @@ mod tests {
 
     use super::super::keyspaces::Keyspaces;
     use super::*;
-    use crate::command::Command;
+    use crate::Command;
     use crate::{Founding, Member};
 
     fn key(name: &str) -> Vec<KeyAttribute> {

@@ -1,15 +1,16 @@
-//! The cluster version, which determines how members apply commands. [`Feature`] says what each version adds.
+//! The cluster version, which determines how members apply commands. [`Feature`] says what the newest adds, and
+//! `rules.rs` what the others did.
 //!
 //! ```text
 //!   1   e59ae59
-//!   2   161a69c; the leader upgrades to it automatically
+//!   2   161a69c
 //!   3   ec931bdf
 //!   4   ccebf750
 //!   5   d0f6c74d
 //!   6   this build
 //! ```
 //!
-//! From 3 on, the version is set at bootstrap, or by an operator once every member supports it.
+//! The version is set at bootstrap, or by an operator once every member supports it. The leader raises one below 5 by itself.
 
 use serde::{Deserialize, Serialize};
 use stormglass_protocol::Feature;
@@ -19,6 +20,7 @@ use stormglass_world::NodeId;
 use super::handover::HANDOVER;
 use super::outcome::{Done, Refused};
 use super::records::Member;
+use super::rules::Rule;
 use super::state::Metadata;
 use super::stored_text;
 use super::table::Table;
@@ -77,13 +79,13 @@ pub fn newest_supported<'a>(members: impl Iterator<Item = &'a Member>) -> u32 {
 /// Stores a cluster version, and the documents that it adds.
 pub(super) fn record_version(table: &mut Table, version: u32) {
     table.put("rules".to_string(), &version);
-    if Feature::Handover.is_in(version) {
+    if Rule::Handover.is_in(version) {
         let handover: Handover = table.get(HANDOVER).unwrap_or_default();
         table.put(HANDOVER.to_string(), &handover.at_version(version));
     }
-    if Feature::CheckedFormat.is_in(version) {
+    if Rule::CheckedFormat.is_in(version) {
         table.put(FORMAT.to_string(), &Format::Checked { cluster_version: version });
-    } else if Feature::NativeCommands.is_in(version) {
+    } else if Rule::RecordedFormat.is_in(version) {
         table.put(FORMAT.to_string(), &Format::Number(version));
     }
 }
@@ -102,7 +104,7 @@ impl Metadata {
     pub(super) fn upgrade(&mut self, version: u32) -> Result<Done, Refused> {
         // While an older build is a member, this must return the same rejection as that build.
         let may_skip =
-            self.version() >= BASE_VERSION && version > self.version() && Feature::NativeCommands.is_in(version);
+            self.version() >= BASE_VERSION && version > self.version() && Rule::RecordedFormat.is_in(version);
         if !(may_skip || version == self.version() + 1) || version > newest_supported(self.members().values()) {
             return Err(Refused::OtherRules { asked: version, rules: self.version() });
         }
@@ -111,10 +113,19 @@ impl Metadata {
         if !had_revocations {
             self.revoke_from_history();
         }
-        if Feature::Handover.is_in(version) {
+        if Rule::Handover.is_in(version) {
             self.next_epoch();
         }
         Ok(Done::Rules(version))
+    }
+
+    pub(super) fn upgrade_offline(&mut self) -> Result<Done, Refused> {
+        if self.version() >= OLDEST_SERVED_VERSION {
+            return Err(Refused::OtherRules { asked: OLDEST_SERVED_VERSION, rules: self.version() });
+        }
+        record_version(&mut self.table, OLDEST_SERVED_VERSION);
+        self.next_epoch();
+        Ok(Done::Rules(OLDEST_SERVED_VERSION))
     }
 
     /// Whether a build with this protocol version supports the cluster version.

@@ -97,9 +97,9 @@ impl Metadata {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Command, Proposal};
     use crate::machine::rebalance::{arrangement, arrangement_of};
     use crate::{Balance, Founding};
+    use crate::{Command, Proposal};
 
     struct Tried(Metadata, u64);
 

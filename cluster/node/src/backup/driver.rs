@@ -17,7 +17,7 @@ use stormglass_world::{Clock, World};
 
 use crate::api::malformed;
 use crate::backup::{BackupReply, BackupRequest, Coverage, Manifest};
-use crate::metadata::command::Request;
+use crate::metadata::Request;
 use crate::metadata::{Answer, GroupStatus, Metadata};
 use crate::outcome::{Error, ErrorCode, FailureKind};
 use crate::relay::Relay;

@@ -24,8 +24,8 @@ use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::hints::Hints;
 use crate::message::{ReplicaReply, ReplicaRequest};
-use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, Conflict, Keyspaces, Plan, is_internal};
+use crate::metadata::{Command, Request};
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::rebuild::{Candidates, Replacement};
 use crate::replica::{

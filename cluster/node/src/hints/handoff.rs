@@ -93,8 +93,10 @@ impl Worker for HintReplay {
     const KIND: WorkerKind = WorkerKind::HintReplay;
 
     async fn step(&mut self) -> Next {
-        // Until then the disk may be an old copy, or have rows of a diverged epoch.
-        if !self.context.coordinator().replica().epochs().is_confirmed() {
+        let coordinator = self.context.coordinator();
+        // Without a placement, every hint would seem to be for a former member. An unconfirmed disk may be an old copy, or have rows
+        // of a diverged epoch.
+        if coordinator.placement().epoch() == 0 || !coordinator.replica().epochs().is_confirmed() {
             return Next::Sleep(REPLAY_INTERVAL);
         }
         for (node, _) in self.hints.nodes() {

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use crate::cells::Former;
 use crate::data_model::{DataModel, KeyValue};
-use crate::metadata::command::Command;
+use crate::metadata::Command;
 use crate::metadata::{Feed, Kind};
 use crate::outcome::Error;
 use crate::ring::Placement;

@@ -6,12 +6,13 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 
 use engine::{Db, Recovery};
-use stormglass_group::Group;
+use stormglass_group::upgrade::fixed_ring;
+use stormglass_group::{ConfiguredNodes, Group};
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, World, probe};
 
+use super::Parts;
 use super::inbox::Inbox;
-use super::{Parts, bootstrap};
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
 use crate::coordinator::{Coordinator, forget_series, reserve_series};
@@ -52,7 +53,9 @@ impl Parts {
             let placement = config.placement()?;
             let opened = open_engine(&world, &config).await?;
             let before = ownership::claim_by_file(&opened.db, &config, &placement).await?;
-            let founding = (before == Before::OfFixedMembers).then(|| bootstrap::of_fixed_members(&config));
+            let nodes: Vec<NodeId> = config.nodes.keys().copied().collect();
+            let founding = (before == Before::OfFixedMembers)
+                .then(|| fixed_ring::founding(&nodes, config.replication, config.partitions));
             let node = Self::join(world, config, opened, founding.as_ref(), pinned).await?;
             let config = &node.context.config;
             let group = &node.context.group;
@@ -60,7 +63,14 @@ impl Parts {
                 ownership::join_group(&node.context.db(), config.node).await?;
             }
             if group.view().status.cluster == 0 {
-                group.bootstrap_from(bootstrap::nodes_of(config, zones, cluster_version));
+                group.bootstrap_from(ConfiguredNodes {
+                    addresses: config.nodes.clone(),
+                    zones,
+                    replication: config.replication,
+                    follows_nodes: config.follows_nodes,
+                    partitions: config.partitions,
+                    cluster_version,
+                });
             }
             Ok(node)
         })

@@ -1,8 +1,10 @@
 //! Spawns the background workers of a node.
 //! Their order is part of every simulated trace.
 
+use stormglass_group::upgrade::fixed_ring;
+use stormglass_world::{Tasks, World};
+
 use super::Parts;
-use super::bootstrap::AddressReporter;
 use crate::feed::{FeedLimits, Publisher};
 use crate::hints::{HintReplay, HintWriter};
 use crate::kinds::documents::{Backfill, IndexBuilder};
@@ -34,9 +36,8 @@ impl Parts {
         spawn(node, DiskCheck::new(context(), group.clone(), self.is_file_copy));
         spawn(node, MarkExchange::new(context(), group.clone()));
         spawn(node, MarkWriter { context: context() });
-        if !self.context.config.nodes.is_empty() {
-            spawn(node, AddressReporter::new(context(), group.clone()));
-        }
+        let reporting = fixed_ring::report_addresses(node.world.clone(), group.clone(), node.config.nodes.clone());
+        drop(node.world.tasks().spawn("addresses", reporting));
         spawn(node, Streaming::new(context(), group.clone(), streaming.clone()));
         spawn(node, CellReclaimer { context: context(), repairs: repairs.clone() });
         if self.context.access.security.get().is_some() {

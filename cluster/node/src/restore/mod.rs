@@ -167,7 +167,7 @@ pub enum RestoreError {
 
 /// Restores `source` into the cluster of `clients`, with one request in flight per client. `scratch` is an empty directory with space
 /// for a copy of the backup; the caller removes it afterwards. `release_name` is called before a keyspace is created, and must free its
-/// name if a dropped keyspace had it ([`crate::metadata::Command::release_keyspace_name`]).
+/// name if a dropped keyspace had it ([`crate::metadata::Command::ReleaseName`]).
 ///
 /// # Errors
 ///

@@ -18,7 +18,7 @@ use crate::data_model;
 use crate::documents::{Reshape, Side};
 use crate::kinds::documents::SchemaVersions;
 use crate::metadata::{
-    Command, Index, Keyspace, KeyspaceSchema, Kind, Metadata, Migration, MigrationStep, TableDefinition, command,
+    Command, Index, Keyspace, KeyspaceSchema, Kind, Metadata, Migration, MigrationStep, TableDefinition,
 };
 use crate::outcome::Level;
 use crate::ring::DATA_KEYSPACE;
@@ -337,34 +337,29 @@ impl Plan {
     }
 
     /// What makes a created keyspace's indexes unique and enables its feed, once it is loaded. Each can be repeated.
-    pub(super) fn tracking_commands(&self) -> Vec<command::Command> {
+    pub(super) fn tracking_commands(&self) -> Vec<Command> {
         let keyspace = || self.name.clone();
-        let unique = self
-            .source
-            .unique
-            .iter()
-            .map(|name| command::Command::MakeUnique { keyspace: keyspace(), name: name.clone() });
-        let feed = self.source.feed_retention.map(|retention| command::Command::SetFeed {
+        let unique =
+            self.source.unique.iter().map(|name| Command::MakeUnique { keyspace: keyspace(), name: name.clone() });
+        let feed = self.source.feed_retention.map(|retention| Command::SetFeed {
             keyspace: keyspace(),
             retention_micros: Some(retention.as_micros() as u64),
         });
-        let limit = self
-            .source
-            .feed_max_bytes
-            .map(|bytes| command::Command::LimitFeed { keyspace: keyspace(), max_bytes: Some(bytes) });
+        let limit =
+            self.source.feed_max_bytes.map(|bytes| Command::LimitFeed { keyspace: keyspace(), max_bytes: Some(bytes) });
         unique.chain(feed).chain(limit).filter(|_| self.record.creates).collect()
     }
 
     /// The next change that the keyspace needs before it is loaded. The schema comes after the rows, which may predate it.
-    pub(super) fn next_command(&self, current: Option<&Definition>) -> Option<command::Command> {
+    pub(super) fn next_command(&self, current: Option<&Definition>) -> Option<Command> {
         let Some(current) = current else {
             let (name, keyspace) = (self.name.clone(), self.settings.clone());
             if let Some(table) = &self.source.table {
                 let (table, replication) = (TableDefinition { id: 0, ..table.clone() }, Some(keyspace.replication));
-                return Some(command::Command::DefineTable { name, table, replication, has_feed: None });
+                return Some(Command::DefineTable { name, table, replication, has_feed: None });
             }
             let create = match (self.source.kind.clone(), &self.source.model) {
-                (_, Some(model)) => Command::create_keyspace_of_model(&name, keyspace, model),
+                (_, Some(model)) => Command::CreateKeyspaceOfModel { name, keyspace, model: model.to_string() },
                 (Kind::Kv, None) => Command::CreateKeyspace { name, keyspace },
                 (kind, None) => Command::CreateKeyspaceOfKind { name, keyspace, kind },
             };
@@ -378,7 +373,7 @@ impl Plan {
             return Some(Command::CreateIndex { keyspace, name: name.clone(), on: index.on.clone() }.into());
         }
         if let Some((version, migrations)) = self.closed_version.filter(|_| current.versions.is_none()) {
-            return Some(command::Command::RestoreSchemaVersion { keyspace, version, migrations });
+            return Some(Command::RestoreSchemaVersion { keyspace, version, migrations });
         }
         let wanted = self.source.migration_to_reopen()?;
         let step = match &current.migration {
@@ -387,7 +382,7 @@ impl Plan {
             Some(open) if wanted.is_paused && !open.is_paused => MigrationStep::Pause,
             Some(_) => return None,
         };
-        Some(command::Command::Migrate { keyspace, step })
+        Some(Command::Migrate { keyspace, step })
     }
 
     /// A quorum, or the keyspace's write level if that is higher: its readers may rely on it.

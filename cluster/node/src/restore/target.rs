@@ -17,7 +17,7 @@ use super::{RestoreError, describe_keyspace};
 use crate::cells::Selection;
 use crate::client::Search;
 use crate::client::requester::Requester;
-use crate::metadata::{Answer, Command, Kind, Metadata, Request, command};
+use crate::metadata::{Answer, Command, Kind, Metadata, Request};
 use crate::outcome::{Error, ErrorCode, FailureKind, Level};
 
 /// For how many request timeouts an operation is retried.
@@ -128,7 +128,7 @@ impl<'a> Target<'a> {
             let Some(change) = plan.next_command(current.as_ref()) else {
                 return Ok(current.expect("a missing keyspace needs a command").settings.id);
             };
-            let request = command::Request::Change(change);
+            let request = Request::Change(change);
             let Err(failure) = self.clients[0].administer(request, self.retry.timeout).await else {
                 continue;
             };
@@ -165,7 +165,7 @@ impl<'a> Target<'a> {
     pub(super) async fn set_tracking(&mut self, plan: &Plan) -> Result<(), Error> {
         let began = self.retry.clock.now();
         for change in plan.tracking_commands() {
-            let request = command::Request::Change(change);
+            let request = Request::Change(change);
             while let Err(failure) = self.clients[0].administer(request.clone(), self.retry.timeout).await {
                 self.retry.back_off(began, failure).await?;
             }

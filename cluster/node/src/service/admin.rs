@@ -11,7 +11,7 @@ use crate::context::{Call, Handler, NodeContext, Outcome};
 use crate::flow::SLOW_MIN;
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 use crate::metadata::Answer;
-use crate::metadata::command::{Command, Request};
+use crate::metadata::{Command, Request};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::{ClientRepair, RepairState};
 use crate::workers::WorkerStatus;

@@ -9,7 +9,7 @@ use crate::access::{AuditEvent, Caller, Token, TraceId};
 use crate::api::Request;
 use crate::backup::{BackupRequest, Manifest};
 use crate::context::NodeContext;
-use crate::metadata::command::{self, Command};
+use crate::metadata::{self, Command};
 use crate::outcome::Error;
 
 /// How many polled actions are remembered.
@@ -28,13 +28,13 @@ pub(super) struct Action {
 pub(super) fn action(request: &Request) -> Option<Action> {
     let (target, is_polled) = match request {
         Request::Metadata(request) => match &**request {
-            command::Request::Change(command) => return Some(command_action(command)),
-            command::Request::Status
-            | command::Request::Read { .. }
-            | command::Request::CheckRecovery
-            | command::Request::Rejoin { mode: command::RejoinMode::List, .. } => return None,
-            command::Request::Transfer { to } => (to.to_string(), false),
-            command::Request::Bootstrap(_) | command::Request::Rejoin { .. } | command::Request::Recover => {
+            metadata::Request::Change(command) => return Some(command_action(command)),
+            metadata::Request::Status
+            | metadata::Request::Read { .. }
+            | metadata::Request::CheckRecovery
+            | metadata::Request::Rejoin { mode: metadata::RejoinMode::List, .. } => return None,
+            metadata::Request::Transfer { to } => (to.to_string(), false),
+            metadata::Request::Bootstrap(_) | metadata::Request::Rejoin { .. } | metadata::Request::Recover => {
                 (String::new(), false)
             }
         },

@@ -9,7 +9,7 @@ use stormglass_world::{Clock, Instant, World, probe};
 
 use crate::context::{Call, NodeContext};
 use crate::metadata::Answer;
-use crate::metadata::command::{Command, Request};
+use crate::metadata::{Command, Request};
 use crate::outcome::{Error, ErrorCode};
 use crate::world::NodeId;
 

@@ -5,7 +5,7 @@ use super::admission::Class;
 use super::audit::command_action;
 use crate::access::Need;
 use crate::api::{RegisterRequest, Request};
-use crate::metadata::{command, is_internal};
+use crate::metadata::{self, is_internal};
 use crate::outcome::{Error, ErrorCode};
 
 /// Calls `check` with the request's name and what it needs.
@@ -48,12 +48,12 @@ pub(super) fn with_rule<T>(request: &Request, check: impl FnOnce(&str, Need<'_>)
         Request::BackupHold(_) => ("backup_hold", Need::ClusterAdmin),
         Request::Maintenance(_) => ("maintenance", Need::ClusterAdmin),
         Request::Metadata(request) => match &**request {
-            command::Request::Status => ("metadata_status", Need::Authentication),
-            command::Request::Read { prefix, .. } => ("read_metadata", Need::of_prefix(prefix)),
-            command::Request::Bootstrap(_) | command::Request::Rejoin { .. } => ("bootstrap", Need::ClusterAdmin),
-            command::Request::Recover | command::Request::CheckRecovery => ("recover", Need::ClusterAdmin),
-            command::Request::Transfer { .. } => ("transfer_leadership", Need::ClusterAdmin),
-            command::Request::Change(command) => {
+            metadata::Request::Status => ("metadata_status", Need::Authentication),
+            metadata::Request::Read { prefix, .. } => ("read_metadata", Need::of_prefix(prefix)),
+            metadata::Request::Bootstrap(_) | metadata::Request::Rejoin { .. } => ("bootstrap", Need::ClusterAdmin),
+            metadata::Request::Recover | metadata::Request::CheckRecovery => ("recover", Need::ClusterAdmin),
+            metadata::Request::Transfer { .. } => ("transfer_leadership", Need::ClusterAdmin),
+            metadata::Request::Change(command) => {
                 return check(
                     &command_action(command).name,
                     command.keyspace().map_or(Need::ClusterAdmin, Need::Admin),

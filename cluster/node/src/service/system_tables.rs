@@ -18,7 +18,7 @@ use stormglass_world::{Clock, World};
 use super::monitor::Monitor;
 use crate::api::SystemTable;
 use crate::context::{Call, Handler, Outcome};
-use crate::metadata::command::Request;
+use crate::metadata::Request;
 use crate::metadata::{Answer, Change};
 use crate::outcome::Error;
 use crate::status;

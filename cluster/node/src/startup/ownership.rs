@@ -1,11 +1,11 @@
 //! Data directory ownership: prevents opening data with a different node id or ring.
 //!
 //! ```text
-//!   engine key   system/0/owner   n1 on a ring of 64 partitions               static membership (`nodes:`)
+//!   engine key   system/0/owner   n1 on a ring of 64 partitions               the fixed ring of 0.1.1
 //!                                 n1 in a cluster with a metadata group       placement managed by the metadata group
 //! ```
 //!
-//! A directory with static membership bootstraps its cluster from the configuration file, keeping the placement that the file implies.
+//! A directory of a fixed ring bootstraps its cluster from the configuration file, keeping the placement that the file implies.
 //! The member list must be unchanged: otherwise keys would map to other nodes, and acknowledged writes would read as missing. A change is
 //! detected by local rows in partitions that the file assigns to other nodes.
 
@@ -25,7 +25,7 @@ use crate::world::NodeId;
 pub(crate) enum Before {
     /// Nothing, or the data of a node that uses a metadata group, whether or not it has joined a cluster.
     OfGroup,
-    /// The data of a node with static membership.
+    /// The data of a node of a fixed ring.
     OfFixedMembers,
 }
 

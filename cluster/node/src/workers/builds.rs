@@ -19,7 +19,7 @@ use crate::api::{BuildReport, DuplicateKeys, GetReply};
 use crate::context::NodeContext;
 use crate::coordinator::{Listed, Listing, Versioned};
 use crate::interceptor::WorkerKind;
-use crate::metadata::command::{Command, Request};
+use crate::metadata::{Command, Request};
 use crate::outcome::{Error, Level};
 use crate::replication::transactions::claims::Claims;
 use crate::replication::{Store, scan};

@@ -27,8 +27,8 @@ use super::incarnation::Incarnation;
 use crate::Feature;
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
-use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, Clearance, Member, Started};
+use crate::metadata::{Command, Request};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::SPEAK_VERSION;
 use crate::worker::{Next, Worker};
@@ -58,11 +58,7 @@ fn is_unanswered(error: &Error) -> bool {
 async fn begin(context: &NodeContext, group: &Group, token: u64) -> Incarnation {
     let db = context.coordinator().replica().db().clone();
     let opening = Incarnation { disk: group.view().status.disk, number: group.starts(), token, is_recorded: false };
-    persist(
-        context,
-        opening.after(Incarnation::load(&db).await, !group.placement().supports(Feature::RollbackDetection)),
-    )
-    .await
+    persist(context, opening.after(Incarnation::load(&db).await, group.counts_every_opening())).await
 }
 
 async fn persist(context: &NodeContext, start: Incarnation) -> Incarnation {

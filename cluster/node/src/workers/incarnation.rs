@@ -23,7 +23,7 @@ pub(super) struct Incarnation {
 }
 
 impl Incarnation {
-    /// The incarnation that follows `stored`. `self` counts every opening of the disk, as older builds do; that count is needed if such a
+    /// The incarnation that follows `stored`. `self` counts every opening of the disk, as 0.1.2 does; that count is needed if that
     /// build may have run in between.
     pub(super) fn after(self, stored: Option<Self>, may_have_run_older_build: bool) -> Self {
         match stored.filter(|stored| stored.disk == self.disk) {

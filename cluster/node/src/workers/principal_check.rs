@@ -13,7 +13,7 @@ use stormglass_world::{Clock, World};
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
 use crate::metadata::Answer;
-use crate::metadata::command::Request;
+use crate::metadata::Request;
 use crate::worker::{Next, Worker};
 
 const INTERVAL_MAX: Duration = Duration::from_secs(5);

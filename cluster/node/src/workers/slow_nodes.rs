@@ -13,7 +13,7 @@ use crate::coordinator::Coordinator;
 use crate::flow::{LEADER_HANDICAP, Survey};
 use crate::interceptor::WorkerKind;
 use crate::message::{Inquiry, ReplicaRequest};
-use crate::metadata::command::Request;
+use crate::metadata::Request;
 use crate::metrics::Metrics;
 use crate::worker::{Next, Worker};
 use crate::world::NodeId;

@@ -22,7 +22,7 @@ use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::interceptor::WorkerKind;
 use crate::metadata::Keyspaces;
-use crate::metadata::command::{Command, Request};
+use crate::metadata::{Command, Request};
 use crate::replica::system_key;
 use crate::replica_set::Disk;
 use crate::rpc::together;

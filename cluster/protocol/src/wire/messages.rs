@@ -168,7 +168,7 @@ pub struct Presence {
 /// The reply to a forwarded metadata request.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct MetadataReply {
-    /// A [`stormglass_metadata::Reply`] as JSON.
+    /// The response, as JSON.
     #[prost(bytes = "bytes", tag = "1")]
     pub reply: Bytes,
 }

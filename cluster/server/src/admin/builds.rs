@@ -9,7 +9,7 @@ use stormglass_node::Feature;
 use stormglass_node::client::BuildProgress;
 use stormglass_node::documents::IndexDefinition;
 use stormglass_node::limits::MAX_UNIQUE_INDEXES;
-use stormglass_node::metadata::command::Command;
+use stormglass_node::metadata::Command;
 use stormglass_node::metadata::{Conflict, Feed, Index, Uniqueness};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::IndexState;

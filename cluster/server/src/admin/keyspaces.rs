@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use stormglass_node::Feature;
-use stormglass_node::metadata::{Keyspace, Kind, Plan, WriteOrder, command};
+use stormglass_node::metadata::{Command, Keyspace, Kind, Plan, WriteOrder};
 use stormglass_node::outcome::ErrorCode;
 
 use super::{Admin, AlterStep, Description, KeyspaceOptions, KindName};
@@ -78,7 +78,7 @@ impl Admin {
         let Some(id) = dropped else { return Ok(()) };
         self.require(Feature::Truncation).await?;
         self.wait_for_all_nodes("the name of a dropped keyspace can be used again only while all nodes are up").await?;
-        match self.commit(command::Command::ReleaseName { keyspace: name.to_string(), id }).await {
+        match self.commit(Command::ReleaseName { keyspace: name.to_string(), id }).await {
             // Another request has released it.
             Err(error) if error.code() == ErrorCode::KeyspaceNotFound => Ok(()),
             released => released.map(drop),
@@ -120,7 +120,7 @@ impl Admin {
     pub async fn truncate(&mut self, name: &str) -> Result<u64, Error> {
         self.require(Feature::Truncation).await?;
         self.wait_for_all_nodes("nothing was truncated").await?;
-        let entry = self.commit(command::Command::Truncate { keyspace: name.to_string() }).await?;
+        let entry = self.commit(Command::Truncate { keyspace: name.to_string() }).await?;
         let consequence = "the keyspace was truncated, but writes through that node are lost until it has caught up";
         self.wait_for_all_nodes(consequence).await.map_err(|error| Error::Incomplete(error.to_string()))?;
         Ok(entry)

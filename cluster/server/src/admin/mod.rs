@@ -26,7 +26,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use stormglass_node::Feature;
 use stormglass_node::client::Client;
-use stormglass_node::metadata::{Answer, Request, command};
+use stormglass_node::metadata::{Answer, Command, Request};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use tokio::time::{Instant, sleep};
@@ -63,8 +63,8 @@ impl Admin {
     }
 
     /// Commits a metadata change and returns its Raft log index.
-    pub async fn commit(&mut self, command: impl Into<command::Command>) -> Result<u64, Error> {
-        match self.client.admin().metadata(command::Request::Change(command.into())).await? {
+    pub async fn commit(&mut self, command: Command) -> Result<u64, Error> {
+        match self.client.admin().metadata(Request::Change(command)).await? {
             Answer::Changed { index } => Ok(index),
             other => Err(unexpected(&other)),
         }

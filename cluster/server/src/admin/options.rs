@@ -90,7 +90,7 @@ impl KeyspaceOptions {
                 let kind = Kind::Wide(Layout { families: self.families()?, splits: self.sorted_splits() });
                 Command::CreateKeyspaceOfKind { name, keyspace, kind }
             }
-            KindName::Registered(model) => Command::create_keyspace_of_model(&name, keyspace, model),
+            KindName::Registered(model) => Command::CreateKeyspaceOfModel { name, keyspace, model: model.to_string() },
         })
     }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use stormglass_node::Feature;
 use stormglass_node::access::{Principal, check_principal_name};
-use stormglass_node::metadata::{PRINCIPAL_PREFIX, command};
+use stormglass_node::metadata::{Command, PRINCIPAL_PREFIX};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -37,9 +37,7 @@ impl Admin {
         for _ in 0..ATTEMPTS {
             let before: Option<Principal> = self.record(&format!("{PRINCIPAL_PREFIX}{name}")).await?;
             let index = before.as_ref().map_or(0, |principal| principal.index);
-            match self
-                .commit(command::Command::SetPrincipal { name: name.to_string(), principal: change(before)?, index })
-                .await
+            match self.commit(Command::SetPrincipal { name: name.to_string(), principal: change(before)?, index }).await
             {
                 Err(error) if error.code() == ErrorCode::ConditionFailed => sleep(POLL).await,
                 Err(error) => return Err(error),

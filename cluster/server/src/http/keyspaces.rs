@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use stormglass_node::cells::Family as Retention;
-use stormglass_node::metadata::{Command, Conflict, Kind, WriteOrder, command};
+use stormglass_node::metadata::{Command, Conflict, Kind, WriteOrder};
 use tokio::time::{Instant, sleep};
 use utoipa::ToSchema;
 
@@ -180,7 +180,7 @@ async fn alter(served: Shared, input: Input) -> Reply {
         let (command, replication) = match step {
             AlterStep::Commit(command) => ((*command).into(), None),
             AlterStep::Replicate(replication) => {
-                (command::Command::SetReplication { keyspace: name.clone(), replication }, Some(replication))
+                (Command::SetReplication { keyspace: name.clone(), replication }, Some(replication))
             }
         };
         entry = admin.commit(command).await.map_err(|error| Problem::of_change(error).after_entry(entry))?;

@@ -154,7 +154,8 @@ impl Driver {
         principal.tokens.insert(credentials::digest(token_of(state)), Token::default());
         principal.grants.read.extend(may_read(state).then(String::new));
         // The condition keeps a delayed proposal from undoing a later one.
-        let change = Request::Change(Command::set_principal(NAME, Some(principal), index));
+        let change =
+            Request::Change(Command::SetPrincipal { name: NAME.to_string(), principal: Some(principal), index });
         let is_committed = matches!(self.cluster.operate(change, 3 * TIMEOUT).await, Some(Ok(_)));
         changes[state].committed_micros = is_committed.then(|| self.simulator.now_micros());
         is_committed

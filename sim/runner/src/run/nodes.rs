@@ -12,8 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use cluster::cells::Layout;
 use cluster::config::NodeConfig;
-use cluster::metadata::command::{self, Command};
-use cluster::metadata::{Answer, Kind, Request};
+use cluster::metadata::{Answer, Command, Kind, Request};
 use cluster::node::Node;
 use cluster::outcome::Error;
 use cluster::ring::{KeyPlacement, Placement};
@@ -120,9 +119,8 @@ impl Cluster {
             scenario::Survival::Everything => Survival::Everything,
         };
         let synced = Circumstances { is_volatile: false, loses_power: true };
-        let released = workloads::of(plan).create_keyspace(plan).into_iter().chain(cold::create_keyspaces(plan));
-        let mut keyspaces: Vec<Command> =
-            released.map(Command::from).chain(models::create_keyspaces(simulator, plan)).collect();
+        let of_workload = workloads::of(plan).create_keyspace(plan).into_iter().chain(cold::create_keyspaces(plan));
+        let mut keyspaces: Vec<Command> = of_workload.chain(models::create_keyspaces(simulator, plan)).collect();
         if plan.operator.feed {
             keyspaces.push(Command::SetFeed {
                 keyspace: workloads::of(plan).keyspace().to_string(),
@@ -158,7 +156,7 @@ impl Cluster {
             // Under a new id, a repeat of an attempt that timed out could be refused as a second creation.
             let client = cluster.next_operator();
             while simulator.now_micros() < deadline {
-                let request = command::Request::Change(create.clone());
+                let request = Request::Change(create.clone());
                 if let Some(Ok(_)) = cluster.submit(request, client, Duration::from_secs(1)).await {
                     break;
                 }
@@ -267,7 +265,7 @@ impl Cluster {
     /// Like [`Self::operate`], as the first request of `client`. The group applies a repeat at most once.
     pub(super) async fn submit(
         &self,
-        request: command::Request,
+        request: Request,
         client: u64,
         patience: Duration,
     ) -> Option<Result<Answer, Error>> {

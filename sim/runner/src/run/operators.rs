@@ -251,7 +251,7 @@ impl Shift<'_> {
         let Some(id) = id else { return };
         self.cluster.follow_keyspace(id as u32);
         let replication = 1 + self.rng.below(self.cluster.nodes().count() as u64) as usize;
-        self.operator.ask(Command::set_replication(name, replication), self.end).await;
+        self.operator.ask(Command::SetReplication { keyspace: name.to_string(), replication }, self.end).await;
     }
 
     /// Kills a node `after_micros` after it learns of an epoch newer than `epoch`, or after a timeout.

@@ -72,6 +72,7 @@
 "command: SetZone": 7
 "command: Shrink": 16
 "command: Truncate": 905
+"command: UpgradeOffline": "only the disks of an old cluster need it, which `sim/tests/old_disks.rs` opens"
 "command: Weigh": 252
 "commit: a full disk refuses puts": 3047
 "commit: a group finds no space for its append": 458

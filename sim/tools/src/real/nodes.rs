@@ -184,7 +184,7 @@ impl Nodes {
             partitions: plan.cluster.partition_count,
         };
         for node in self.all() {
-            let founded = self.operator(node).administer(Request::Found(founding.clone()).into(), ANSWER).await;
+            let founded = self.operator(node).administer(Request::Bootstrap(founding.clone()).into(), ANSWER).await;
             founded.map_err(|failure| {
                 Failure::Environment(format!("{node} did not bootstrap a cluster: {}", failure.message))
             })?;

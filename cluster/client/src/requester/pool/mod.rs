@@ -24,7 +24,7 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use bytes::Bytes;
 use stormglass_api::{self as api, Access, Agreement, Encoding};
-use stormglass_metadata::command;
+use stormglass_metadata::{self as metadata};
 use stormglass_protocol::message::{EncodedReply, EncodedRequest, Header, Message};
 use stormglass_protocol::outcome::{Cause, Error, ErrorCode, Reported};
 use stormglass_protocol::rpc::RequestNumbers;
@@ -238,7 +238,7 @@ impl Pool {
         let keyspace = operation.keyspace.to_string();
         let key = operation.key.cloned();
         let _changing = match &request {
-            api::Request::Metadata(request) if matches!(**request, command::Request::Change(_)) => {
+            api::Request::Metadata(request) if matches!(**request, metadata::Request::Change(_)) => {
                 Some(shared.changing_metadata.lock().await)
             }
             _ => None,
@@ -416,7 +416,7 @@ impl Shared {
                 && link.check()
                 && let Some(number) = self.next_number(link)
             {
-                let status = api::Request::from(Box::new(command::Request::Status));
+                let status = api::Request::from(Box::new(metadata::Request::Status));
                 self.send(*node, number, link.agreement.adapt(&status.encode(Encoding::Typed, 0)));
             }
         }

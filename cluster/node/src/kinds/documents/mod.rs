@@ -22,7 +22,7 @@ use super::Registration;
 use crate::Feature;
 use crate::data_model::{DataModel, Definition, Stated};
 use crate::documents::{DocumentError, Modification, Reshape, Schema, check};
-use crate::metadata::command::Command;
+use crate::metadata::Command;
 use crate::metadata::{KeyspaceSchema, Kind, MigrationStep};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};

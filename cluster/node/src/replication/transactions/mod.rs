@@ -30,7 +30,7 @@ use crate::api::{RegisterCommand, RegisterReply, TransactReply};
 use crate::context::{NodeContext, Target};
 use crate::key_locks::Turn;
 use crate::metadata::TRANSACTIONS;
-use crate::metadata::command::{Command, Request};
+use crate::metadata::{Command, Request};
 use crate::outcome::Error;
 
 /// The keys of one transaction that are worked on at a time. It bounds the memory for their values.

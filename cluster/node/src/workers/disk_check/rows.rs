@@ -9,8 +9,8 @@ use stormglass_world::{Clock, World};
 use super::{DiskCheck, REQUEST_TIMEOUT};
 use crate::Feature;
 use crate::coordinator::majority;
-use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, Clearance, GroupStatus, Member, Started};
+use crate::metadata::{Command, Request};
 use crate::workers::witness::publish_run;
 use crate::world::NodeId;
 

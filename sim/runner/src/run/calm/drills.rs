@@ -11,7 +11,7 @@ use cluster::cells::{Address, Family, Layout};
 use cluster::client::requester::Requester;
 use cluster::interceptor::WorkerKind;
 use cluster::maintenance::MaintenanceTask;
-use cluster::metadata::command::Command;
+use cluster::metadata::Command;
 use cluster::metadata::{Conflict, Keyspace, Kind, TARGETS};
 use cluster::node::Node;
 use cluster::world::{NodeId, Peer};

@@ -12,7 +12,7 @@ use cluster::client::requester::Requester;
 use cluster::client::{Start, Watch};
 use cluster::coordinator::Level;
 use cluster::documents::IndexDefinition;
-use cluster::metadata::command::Command;
+use cluster::metadata::Command;
 use cluster::metadata::{Conflict, Feed, Keyspace, Kind, Metadata};
 use cluster::outcome::{ErrorCode, Reported};
 

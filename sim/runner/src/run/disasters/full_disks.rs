@@ -5,8 +5,8 @@
 use bytes::Bytes;
 use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
+use cluster::metadata::Command;
 use cluster::metadata::Keyspace;
-use cluster::metadata::command::Command;
 
 use super::{Drill, SECOND, Step, TIMEOUT};
 use crate::fault::dice::one_of;

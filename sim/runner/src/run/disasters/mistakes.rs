@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use cluster::metadata::command::{Command, RejoinMode, Request};
+use cluster::metadata::{Command, RejoinMode, Request};
 use cluster::metadata::{Founding, Member};
 use cluster::world::NodeId;
 

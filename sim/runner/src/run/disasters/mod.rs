@@ -21,8 +21,8 @@ use std::time::Duration;
 
 use cluster::Feature;
 use cluster::client::requester::Requester;
-use cluster::metadata::command::{Command, Request};
 use cluster::metadata::{Answer, GroupStatus, Metadata};
+use cluster::metadata::{Command, Request};
 use cluster::outcome::Error;
 use cluster::world::NodeId;
 use engine::world::Rng;

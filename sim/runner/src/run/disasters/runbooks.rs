@@ -2,8 +2,8 @@
 //! Like an operator, it looks at the cluster, does what is due, and looks again.
 
 use cluster::Feature;
-use cluster::metadata::command::{Command, RejoinMode, Request};
 use cluster::metadata::{Answer, Balance, Metadata};
+use cluster::metadata::{Command, RejoinMode, Request};
 use cluster::world::NodeId;
 
 use super::{Drill, SECOND, Step, TIMEOUT};

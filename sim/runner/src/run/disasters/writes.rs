@@ -7,7 +7,7 @@ use bytes::Bytes;
 use cluster::client::Condition;
 use cluster::client::requester::Changed;
 use cluster::coordinator::Level;
-use cluster::metadata::command::Command;
+use cluster::metadata::Command;
 use cluster::metadata::{Conflict, Keyspace, Metadata};
 use cluster::node::Node;
 

@@ -4,7 +4,7 @@
 use std::fmt;
 
 use cluster::interceptor::WorkerKind;
-use cluster::metadata::{Answer, command};
+use cluster::metadata::{self, Answer};
 use cluster::outcome::{Error, ErrorCode};
 use cluster::versioning::Stamp;
 use cluster::wire::{BackupState, RepairState};
@@ -85,7 +85,7 @@ fn acknowledgement(request: &Request, node: NodeId) -> Option<Reply> {
             let items = vec![ItemReply::unread(); request.items.len()];
             Reply::Transact(TransactReply { is_committed: true, items, ..TransactReply::default() })
         }
-        Request::Metadata(request) if matches!(**request, command::Request::Change(_)) => {
+        Request::Metadata(request) if matches!(**request, metadata::Request::Change(_)) => {
             Reply::Metadata(Answer::Changed { index: 1 })
         }
         Request::Repair(repair) if repair.begin => Reply::Repair(RepairState { begun: 1, ..RepairState::default() }),

@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use cluster::interceptor::{InterceptedRequest, Interceptor, WorkerKind};
-use cluster::metadata::command::{self, Command};
+use cluster::metadata::{self, Command};
 use cluster::outcome::{Error, ErrorCode};
 use cluster::versioning::TransactionId;
 use cluster::world::{ClientId, NodeId};
@@ -231,7 +231,7 @@ impl Interceptor for AtNode {
 
 fn command_of(request: &Request) -> Option<&Command> {
     let Request::Metadata(request) = request else { return None };
-    if let command::Request::Change(command) = &**request { Some(command) } else { None }
+    if let metadata::Request::Change(command) = &**request { Some(command) } else { None }
 }
 
 /// The replication factor that a command sets.
@@ -248,17 +248,17 @@ fn replication_of(command: &Command) -> Option<usize> {
 fn episode_of(request: &Request) -> Option<Episode> {
     let Request::Metadata(request) = request else { return None };
     match &**request {
-        command::Request::Change(Command::SetReplication { .. }) => Some(Episode::Reconfiguration),
-        command::Request::Change(Command::Set { .. } | Command::SetPrincipal { .. }) => None,
-        command::Request::Change(
+        metadata::Request::Change(Command::SetReplication { .. }) => Some(Episode::Reconfiguration),
+        metadata::Request::Change(Command::Set { .. } | Command::SetPrincipal { .. }) => None,
+        metadata::Request::Change(
             Command::Truncate { .. }
             | Command::DropKeyspace { .. }
             | Command::ArchiveTable { .. }
             | Command::DropIndex { .. }
             | Command::SetFeed { retention_micros: None, .. },
         ) => Some(Episode::Removal),
-        command::Request::Change(command) if command.keyspace().is_some() => Some(Episode::CatalogChange),
-        command::Request::Change(_) | command::Request::Transfer { .. } => Some(Episode::Reconfiguration),
+        metadata::Request::Change(command) if command.keyspace().is_some() => Some(Episode::CatalogChange),
+        metadata::Request::Change(_) | metadata::Request::Transfer { .. } => Some(Episode::Reconfiguration),
         _ => None,
     }
 }

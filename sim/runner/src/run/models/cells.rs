@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use cluster::cells::{self, Address, Deleted, Family, Layout, Rows, Selection};
-use cluster::metadata::command::Command;
+use cluster::metadata::Command;
 use cluster::metadata::{Keyspace, Kind};
 use engine::world::Rng;
 use stormglass_client::Error;

@@ -2,7 +2,7 @@
 //! Requests for keys also come in short concurrent bursts. Everything else is sequential.
 
 use cluster::Feature;
-use cluster::metadata::command::Command;
+use cluster::metadata::Command;
 use engine::world::TaskHandle as _;
 use stormglass_api::Kind;
 use stormglass_client::{Client, Error};

@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cluster::Feature;
+use cluster::metadata::Command;
 use cluster::metadata::Feed;
-use cluster::metadata::command::Command;
 use engine::world::Rng;
 use stormglass_client::requester::Watch;
 use stormglass_client::{Bytes, Change, Error, ErrorCode, Stamp, Start, TransactionId};

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use cluster::documents::{IndexDefinition, Reshape};
-use cluster::metadata::command::Command;
+use cluster::metadata::Command;
 use cluster::metadata::{self, Conflict, KeyspaceSchema, Kind, MigrationStep};
 use engine::world::Rng;
 use serde_json::json;

@@ -31,8 +31,8 @@ mod structure;
 
 use std::collections::BTreeSet;
 
+use cluster::metadata::Command;
 use cluster::metadata::Kind;
-use cluster::metadata::command::Command;
 use engine::world::TaskHandle as _;
 use reports::facts::ExpectationFact;
 use stormglass_client::{Client, Error};

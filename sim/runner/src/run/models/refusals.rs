@@ -2,7 +2,7 @@
 //! They name a keyspace of the reference, so later requests show if one has changed it.
 
 use cluster::documents::IndexDefinition;
-use cluster::metadata::command::Command;
+use cluster::metadata::Command;
 use cluster::metadata::{self, Conflict, ExpectedSetting, Kind, MigrationStep};
 use cluster::world::NodeId;
 use stormglass_client::ErrorCode::{self, *};

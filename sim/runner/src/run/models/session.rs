@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::Feature;
-use cluster::metadata::command::{Command, Request};
 use cluster::metadata::{Answer, Keyspaces};
+use cluster::metadata::{Command, Request};
 use cluster::world::{ClientId, NodeId};
 use engine::world::Rng;
 use stormglass_client::{Client, Error, ErrorCode};

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cluster::metadata::command::Command;
+use cluster::metadata::Command;
 use cluster::metadata::{Conflict, Keyspace};
 use stormglass_client::{Bytes, Entry, Error};
 

@@ -1,8 +1,8 @@
 //! The drills of change feeds.
 //! A feed gets every expiry, and keeps its limits even on a full disk.
 
+use cluster::metadata::Command;
 use cluster::metadata::Kind;
-use cluster::metadata::command::Command;
 use stormglass_client::Start;
 use stormglass_client::requester::Watch;
 
