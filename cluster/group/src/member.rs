@@ -39,7 +39,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use stormglass_metadata::{Answer, Diverged, GroupStatus, Member, Metadata, PeerIdentity};
 use stormglass_metadata::{Command, Request, Response};
-use stormglass_protocol::Feature;
 use stormglass_protocol::message::Message;
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::ring::Placement;

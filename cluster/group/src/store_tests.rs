@@ -19,7 +19,7 @@ fn metadata(settings: u64) -> Metadata {
         let value = Some("v".repeat(60_000));
         let command = Command::Set { name, value, expected: None };
         metadata
-            .apply(index + 2, &Proposal { client: 1, sequence: index + 1, since: 1, at_micros: 0, command })
+            .apply_entry(index + 2, &Proposal { client: 1, sequence: index + 1, since: 1, at_micros: 0, command })
             .unwrap();
     }
     metadata

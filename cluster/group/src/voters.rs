@@ -9,8 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use stormglass_metadata::{Member, newest_supported};
-use stormglass_protocol::Feature;
+use stormglass_metadata::Member;
 use stormglass_protocol::ring::data_centre;
 use stormglass_raft::{Membership, Status};
 use stormglass_world::{Limit, NodeId};

@@ -25,7 +25,6 @@ use std::time::Duration;
 use engine::Recovery;
 use stormglass_client::Client;
 use stormglass_client::requester::Requester;
-use stormglass_group::Group;
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{AnyClusterWorld, Clock, World};
 

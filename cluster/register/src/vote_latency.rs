@@ -47,11 +47,6 @@ impl VoteLatency {
         self.peak_micros.load(Ordering::Relaxed) > 0
     }
 
-    /// Records a request that timed out. The next one waits as long as it may, or replicas that are always too slow would yield no sample.
-    pub fn note_timeout(&self, request_timeout: Duration) {
-        self.note(request_timeout / 4);
-    }
-
     /// How long after its last reply a proposer still counts as live. It must cover a forwarded request.
     pub fn proposer_timeout(&self) -> Duration {
         (self.retransmission_timeout(Duration::MAX) * 5 / 2).min(PROPOSER_TIMEOUT_MAX)

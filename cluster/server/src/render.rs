@@ -142,8 +142,8 @@ pub fn with_node(node: &str, row: Value) -> Value {
 }
 
 /// The cost of a patch as JSON. The whole document is rewritten.
-pub fn patch_cost_json(patch: &Patch, document: &Bytes, begun_again: u32) -> Value {
-    json!({ "bytes_asked": patch.bytes(), "bytes_written": document.len(), "begun_again": begun_again })
+pub fn patch_cost_json(patch: &Patch, document: &Bytes) -> Value {
+    json!({ "bytes_asked": patch.bytes(), "bytes_written": document.len(), "begun_again": 0 })
 }
 
 /// The consistency report as JSON.

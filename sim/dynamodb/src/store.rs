@@ -230,9 +230,9 @@ impl Store for FaultyStore {
         })
     }
 
-    fn supports(&self, feature: stormglass_node::Feature) -> bool {
+    fn evaluates_changes(&self) -> bool {
         // Stale reads are made from the items of recent writes, so the endpoint must compute those.
-        feature != stormglass_node::Feature::ItemChanges && self.node.supports(feature)
+        false
     }
 
     fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut> {

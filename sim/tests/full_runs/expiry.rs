@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use cluster::client::Expiry;
 use cluster::config::NodeConfig;
-use cluster::documents::IndexOn;
+use cluster::documents::IndexDefinition;
 use cluster::metadata::{Command, Conflict, Keyspace, Kind, Request};
 use cluster::node::Node;
 use cluster::world::NodeId;
@@ -19,7 +19,7 @@ async fn stored_after_a_minute(node: &Node<NodeWorld>, clock: &impl Clock, confl
     let name = format!("{conflict:?}");
     let (mut client, keyspace) =
         (node.requester().in_keyspace(&name), Keyspace { replication: 1, conflict, ..Keyspace::default() });
-    let on = IndexOn { path: "a".to_string(), range: false, each: false };
+    let on = IndexDefinition::new(&["a"], false, false).expect("the path is valid");
     for command in [
         Command::CreateKeyspaceOfKind { name: name.clone(), keyspace, kind: Kind::Document },
         Command::CreateIndex { keyspace: name.clone(), name: "a".to_string(), on },

@@ -1,5 +1,5 @@
 //! One page of a scan or an index query, in either order, with the version of each row.
-//! The released `ClientScan` is the same in ascending order and without versions.
+//! `ClientScan` is the same in ascending order and without versions.
 
 use std::num::NonZeroU64;
 
@@ -64,8 +64,8 @@ pub struct PageRow {
 }
 
 impl ReadPage {
-    /// `None` for descending order or a range of keys, which the released request lacks.
-    pub fn released(self, timeout_micros: u64) -> Option<ClientScan> {
+    /// `None` for descending order or a range of keys, which that request lacks.
+    pub fn into_scan(self, timeout_micros: u64) -> Option<ClientScan> {
         let Self { keyspace, level, from, until, limit, query, is_descending, keys } = self;
         (!is_descending && keys.is_none()).then_some(ClientScan {
             from,

@@ -128,21 +128,6 @@ impl RegisterCommand {
         Self::new(key, RegisterOperation::Upkeep(upkeep))
     }
 
-    /// What it uses that the released form of the request lacks.
-    pub fn feature(&self) -> Option<Feature> {
-        match &self.operation {
-            RegisterOperation::ChangeItem(..) => Some(Feature::ItemChanges),
-            _ if self.idempotency_key.is_some() || self.never_waits || !self.requirements.is_empty() => {
-                Some(Feature::Transactions)
-            }
-            _ if self.id.is_some() => Some(Feature::ClientRequestNumbers),
-            RegisterOperation::Modify(Modification::Increment { by, .. }) if by.as_integer().is_none() => {
-                Some(Feature::DecimalIncrements)
-            }
-            _ => self.options.keeps_expiry.then_some(Feature::KeptExpiry),
-        }
-    }
-
     pub fn stated(&self) -> Stated {
         let otherwise = if self.revision.is_some() { Stated::AsServed } else { Stated::Nothing };
         self.options.schema_version.map_or(otherwise, Stated::Version)

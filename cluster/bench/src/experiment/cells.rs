@@ -160,7 +160,11 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
         costs.push(sum.tell(&table, name, 1));
     }
 
-    change(&address, Command::AlterFamilies { keyspace: KEYSPACE.to_string(), families: families(Some(2)) }).await?;
+    change(
+        &address,
+        Command::AlterFamilies { keyspace: KEYSPACE.to_string(), families: families(Some(2)), at_micros: None },
+    )
+    .await?;
     let kept = rows * (COLUMNS + 1) * 2;
     let began = Instant::now();
     // Trigger retention now: it runs as part of a repair.

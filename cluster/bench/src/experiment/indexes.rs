@@ -18,7 +18,7 @@ use engine::world::Rng;
 use stormglass_commands::connection::connect;
 use stormglass_commands::error::Failed;
 use stormglass_node::client::{Client, Row};
-use stormglass_node::documents::IndexOn;
+use stormglass_node::documents::IndexDefinition;
 use stormglass_node::metadata::{Command, Conflict, Keyspace, Kind, Request};
 
 use super::load::{key, put_each};
@@ -123,7 +123,7 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
     let keyspace = Keyspace { conflict: Conflict::Linearizable, ..Keyspace::default() };
     change(Command::CreateKeyspaceOfKind { name: KEYSPACE.to_string(), keyspace, kind: Kind::Document }).await?;
     let create = |name: &str, path: &str| {
-        let on = IndexOn { path: path.to_string(), range: false, each: false };
+        let on = IndexDefinition::new(&[path], false, false).expect("the path is valid");
         Command::CreateIndex { keyspace: KEYSPACE.to_string(), name: name.to_string(), on }
     };
     change(create("by-owner", "owner")).await?;

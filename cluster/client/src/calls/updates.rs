@@ -74,8 +74,6 @@ pub struct Updated {
     pub value: Bytes,
     /// Schema violations in a document that was written anyway.
     pub warnings: Vec<String>,
-    /// The retries that concurrent writes have caused. Only nodes of older builds need any.
-    pub retries: u32,
 }
 
 /// An atomic change of a value, from [`Client::patch`] or [`Client::increment`].
@@ -106,9 +104,8 @@ impl Update {
             }
         };
         match patched.result {
-            Ok(Patched::Made { version, document, begun_again }) => {
-                let updated =
-                    Updated { version, value: document, warnings: requester.take_warnings(), retries: begun_again };
+            Ok(Patched::Made { version, document }) => {
+                let updated = Updated { version, value: document, warnings: requester.take_warnings() };
                 Detailed::new(Ok(updated), patched.report)
             }
             Ok(Patched::Differs(current)) => Detailed::condition_failed(current, patched.report),

@@ -3,8 +3,6 @@
 //! ```text
 //!   put_batch [a=1, b=2, a=3] ─▶ [Ok, Err(not applied), Ok]        different keys run concurrently, those of one key in order
 //! ```
-//!
-//! A node that predates batches rejects the request as malformed. The client then sends the items one by one, within the same timeout.
 
 use std::time::Duration;
 
@@ -125,7 +123,6 @@ impl Requester {
         level: Option<Level>,
         timeout: Duration,
     ) -> Vec<Result<Written, Error>> {
-        let deadline = self.deadline(timeout);
         let idempotency_key = self.idempotency_key.take();
         let is_plain = idempotency_key.is_none()
             && !self.options.keeps_expiry
@@ -144,11 +141,6 @@ impl Requester {
                         self.note(&item.key, Some(version));
                         Written { version, warnings }
                     }));
-                }
-            }
-            Err(error) if is_plain && lacks_batches(&error) => {
-                for item in items {
-                    results.push(self.put_alone(item, level, (deadline, timeout)).await);
                 }
             }
             Err(error) => results.resize(items.len(), Err(error)),
@@ -187,22 +179,6 @@ impl Requester {
         let keyspace = self.keyspace.clone();
         let level = wire_level(level);
         WriteBatch { keyspace, level, schema_version, keeps_expiry, items, idempotency_key: None }
-    }
-
-    async fn put_alone(
-        &mut self,
-        item: &BatchPut,
-        level: Option<Level>,
-        time: (Instant, Duration),
-    ) -> Result<Written, Error> {
-        let BatchPut { key, value, context, expiry, .. } = item.clone();
-        let left = self.time_left(time)?;
-        if expiry.is_some() || self.options != WriteOptions::default() {
-            let reason = format!("{} runs an older build, which has no TTLs or schema versions; upgrade it", self.node);
-            return Err(Error::not_applied(ErrorCode::UpgradeRequired, reason));
-        }
-        let version = self.put_knowing(key, value, context, level, left).await.result?;
-        Ok(Written { version, warnings: self.take_warnings() })
     }
 
     /// Reads several keys as [`Requester::read`] does, and returns an outcome for each, in order. The reads are not a snapshot.
@@ -259,14 +235,6 @@ impl Requester {
                     }));
                 }
             }
-            Err(error) if lacks_batches(&error) => {
-                for key in keys {
-                    results.push(Some(match self.time_left(time) {
-                        Ok(left) => self.read(key, level, left).await.result,
-                        Err(error) => Err(error),
-                    }));
-                }
-            }
             Err(error) => return Err(error),
         }
         Ok(results)
@@ -286,9 +254,4 @@ impl Requester {
 
 fn wire_level(level: Option<Level>) -> u32 {
     level.map_or(Level::OF_KEYSPACE, Level::to_wire)
-}
-
-/// A node that knows batches gives this code only to a batch that fails `check_batch`, which the client never sends.
-fn lacks_batches(error: &Error) -> bool {
-    !error.is_unknown() && error.code == ErrorCode::InvalidRequest
 }

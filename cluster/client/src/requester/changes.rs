@@ -40,7 +40,7 @@ impl Requester {
         level: Option<Level>,
         timeout: Duration,
     ) -> BoxFuture<'_, Reported<Changed>> {
-        Box::pin(self.change((key, value), condition, None, level, timeout))
+        Box::pin(self.change((key, value), condition, level, timeout))
     }
 
     /// Whether a put or a delete must be sent as a linearizable command. Only a proposal sees the current expiry.
@@ -64,7 +64,7 @@ impl Requester {
                 Error::invalid_request("a causal context cannot be combined with a kept TTL or an idempotency key");
             return is_required.then(|| Reported::new(Err(error), None));
         }
-        let changed = self.change((key, value), None, None, level, timeout).await;
+        let changed = self.change((key, value), None, level, timeout).await;
         if !is_required
             && changed
                 .result
@@ -80,12 +80,11 @@ impl Requester {
         }))
     }
 
-    /// Sends a conditional write. For a patched document, `revision` is the one in which it was read.
+    /// Sends a conditional write.
     pub(super) async fn change(
         &mut self,
         (key, value): (Bytes, Option<Bytes>),
         condition: Option<Condition>,
-        revision: Option<u64>,
         level: Option<Level>,
         timeout: Duration,
     ) -> Reported<Changed> {
@@ -93,22 +92,21 @@ impl Requester {
         if let Err(error) = checked {
             return Reported::new(Err(error.into()), None);
         }
-        let replied = if self.options != WriteOptions::default() || (revision.is_none() && self.needs_proposal(false)) {
+        let replied = if self.options != WriteOptions::default() || self.needs_proposal(false) {
             let command =
                 RegisterCommand { condition, ..RegisterCommand::new(key.clone(), RegisterOperation::Write(value)) };
             self.register(command, level, timeout).await.and_then(ChangeReply::of)
         } else {
             let (level, timeout_micros, keyspace) = self.common(level, timeout);
             let condition = condition.map(|condition| condition.to_wire());
-            let shape = revision;
-            let change = ClientChange { key: key.clone(), value, level, timeout_micros, keyspace, condition, shape };
+            let change =
+                ClientChange { key: key.clone(), value, level, timeout_micros, keyspace, condition, shape: None };
             self.execute(Box::new(change), timeout).await
         };
         replied.map(|reply| match reply {
             ChangeReply::Applied(written) => Changed::Made(self.note_write(&key, written)),
-            ChangeReply::Differs(GetReply { value, version, revision, .. }) => {
+            ChangeReply::Differs(GetReply { value, version, .. }) => {
                 self.note(&key, version);
-                self.revision = revision;
                 Changed::Differs(Versioned { value, version })
             }
         })

@@ -1,19 +1,17 @@
 //! Atomic read-modify-write operations in linearizable keyspaces (`--conflict linearizable`): patches and increments.
 //!
-//! The node applies them to the current value, so concurrent ones do not conflict. Against a node of an older build, a patch falls back
-//! to a compare-and-set loop. An attempt with an unknown outcome is never retried, since it may already have been applied.
+//! The node applies them to the current value, so concurrent ones do not conflict.
 
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{Condition, GetReply, RegisterCommand, RegisterOperation, RegisterReply, Returned, WriteOptions};
+use stormglass_api::{Condition, GetReply, RegisterCommand, RegisterOperation, RegisterReply, Returned};
 use stormglass_model::documents::{Decimal, DocumentError, Modification, Patch};
 use stormglass_model::versioning::Stamp;
-use stormglass_protocol::outcome::{Error, ErrorCode, Level, Outcome, Reported};
+use stormglass_protocol::outcome::{Level, Reported};
 use stormglass_world::any::BoxFuture;
-use stormglass_world::{Clock, World};
 
-use super::{Changed, Requester, Versioned};
+use super::{Requester, Versioned};
 
 /// The result of a patch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,8 +22,6 @@ pub enum Patched {
         version: Stamp,
         /// The document as it is now.
         document: Bytes,
-        /// The number of retries caused by concurrent writes. Only nodes of older builds cause any.
-        begun_again: u32,
     },
     /// The document does not have the expected version, so nothing was written. Holds its current value and version.
     Differs(Versioned),
@@ -50,19 +46,10 @@ impl Requester {
         level: Option<Level>,
         timeout: Duration,
     ) -> BoxFuture<'a, Reported<Patched>> {
-        Box::pin(async move {
-            let is_plain = self.options == WriteOptions::default() && self.idempotency_key.is_none();
-            let patched = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout).await;
-            let is_unknown_request =
-                patched.result.as_ref().is_err_and(|error| error.code == ErrorCode::InvalidRequest);
-            if is_unknown_request && is_plain {
-                return Box::pin(self.patch_here(key, patch, version, level, timeout)).await;
-            }
-            patched
-        })
+        Box::pin(self.modify(key, Modification::Patch(patch.clone()), version, level, timeout))
     }
 
-    /// Adds to the number at `path`, with exact decimal arithmetic. An amount that is not a 64-bit integer needs cluster version 4.
+    /// Adds to the number at `path`, with exact decimal arithmetic.
     #[inline(never)]
     pub fn add<'a>(
         &'a mut self,
@@ -109,7 +96,7 @@ impl Requester {
         self.register(command, level, timeout).await.and_then(|reply| match reply {
             RegisterReply::Applied(written, document) => {
                 let version = self.note_write(&key, written);
-                Ok(Patched::Made { version, document: document.unwrap_or_default(), begun_again: 0 })
+                Ok(Patched::Made { version, document: document.unwrap_or_default() })
             }
             RegisterReply::Current(GetReply { value, version, .. }) => {
                 Ok(Patched::Differs(Versioned { value, version }))
@@ -118,55 +105,4 @@ impl Requester {
             _ => Err(super::malformed()),
         })
     }
-
-    /// Reads, patches and conditionally writes, and starts again after a concurrent write or a change of schema version.
-    async fn patch_here(
-        &mut self,
-        key: Bytes,
-        patch: &Patch,
-        version: Option<Stamp>,
-        level: Option<Level>,
-        timeout: Duration,
-    ) -> Reported<Patched> {
-        let started = self.world.clock().now();
-        let Reported { result, mut report, .. } = self.read(key.clone(), level, timeout).await;
-        let mut there = match result {
-            Ok(entry) => Versioned { value: entry.value().cloned(), version: entry.version },
-            // Nothing has been written yet.
-            Err(error) => return Reported::new(Err(error.with_outcome(Outcome::NotApplied)), report),
-        };
-        for begun_again in 0.. {
-            if version.is_some() && version != there.version {
-                return Reported::new(Ok(Patched::Differs(there)), report);
-            }
-            let document = match patch.apply(there.value.as_deref()) {
-                Ok(document) => document,
-                Err(error) => return Reported::new(Ok(Patched::Refused(error)), report),
-            };
-            let left = timeout.saturating_sub(self.world.clock().now().saturating_since(started));
-            if left.is_zero() {
-                return Reported::new(Err(overtaken(begun_again)), report);
-            }
-            let condition = match (&there.value, there.version) {
-                (Some(_), Some(version)) => Condition::Version(version),
-                _ => Condition::Absent,
-            };
-            let written = (key.clone(), Some(document.clone()));
-            let changed = self.change(written, Some(condition), Some(self.revision), level, left).await;
-            match changed.result {
-                Ok(Changed::Made(version)) => {
-                    let made = Patched::Made { version, document, begun_again };
-                    return Reported::new(Ok(made), changed.report);
-                }
-                Ok(Changed::Differs(now)) => (there, report) = (now, changed.report),
-                Err(error) => return Reported::new(Err(error), changed.report),
-            }
-        }
-        Reported::new(Err(overtaken(u32::MAX)), None)
-    }
-}
-
-fn overtaken(times: u32) -> Error {
-    let reason = format!("the update conflicted with other clients {times} times; try again, or increase the timeout");
-    Error::not_applied(ErrorCode::Timeout, reason)
 }

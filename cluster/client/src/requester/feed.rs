@@ -73,9 +73,7 @@ impl Watch {
         Self { skips_barrier: true, ..self }
     }
 
-    /// Like [`Start::Now`], but after every change that was committed before. It needs [`Feature::FeedBarrier`].
-    ///
-    /// [`Feature::FeedBarrier`]: stormglass_protocol::Feature::FeedBarrier
+    /// Like [`Start::Now`], but after every change that was committed before.
     #[doc(hidden)]
     pub fn after_barrier() -> Self {
         Self { starts_with_barrier: true, ..Self::new(Start::Now) }

@@ -99,8 +99,6 @@ pub struct Requester {
     patience: Duration,
     /// Schema warnings from the last reply.
     warnings: Vec<String>,
-    /// The revision in which the last document was served.
-    revision: u64,
     /// What writes state.
     options: WriteOptions,
     /// For the next write.
@@ -126,7 +124,6 @@ impl Requester {
             session,
             patience: Duration::from_millis(500),
             warnings: Vec::new(),
-            revision: 0,
             options: WriteOptions::default(),
             idempotency_key: None,
         }
@@ -177,13 +174,13 @@ impl Requester {
     }
 
     /// Sets the expiry of this client's later puts, patches and increments. With `None`, a put never expires, and a patch or an increment
-    /// keeps the key's expiry. Needs cluster version 3.
+    /// keeps the key's expiry.
     pub fn set_expiry(&mut self, expiry: Option<Expiry>) {
         self.options.expiry = expiry;
     }
 
     /// Lets this client's later writes leave the expiry of an existing value as it is. The expiry of [`Requester::set_expiry`] then applies
-    /// only when the key has no value. Needs a linearizable keyspace and cluster version 4.
+    /// only when the key has no value. Needs a linearizable keyspace.
     pub fn set_keeps_expiry(&mut self, keeps_expiry: bool) {
         self.options.keeps_expiry = keeps_expiry;
     }

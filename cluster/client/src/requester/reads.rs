@@ -51,8 +51,7 @@ impl Requester {
             let token = self.token(&key);
             let get = ClientGet { key: key.clone(), level, timeout_micros, keyspace, token };
             let read =
-                self.execute(get, timeout).await.map(|GetReply { value, version, siblings, revision, expires }| {
-                    self.revision = revision;
+                self.execute(get, timeout).await.map(|GetReply { value, version, siblings, expires, .. }| {
                     let one = || SiblingValues { values: value.into_iter().collect(), context: Bytes::new() };
                     let SiblingValues { values, context } = siblings.map_or_else(one, |siblings| *siblings);
                     Entry { values, version, context, expires: wall_time(expires) }

@@ -14,7 +14,7 @@ use stormglass_model::limits::MAX_SCAN_ROWS;
 use stormglass_model::order::Order;
 use stormglass_model::versioning::Stamp;
 use stormglass_protocol::message::KeyRange;
-use stormglass_protocol::outcome::{Error, ErrorCode, Level, Reported};
+use stormglass_protocol::outcome::{Error, Level, Reported};
 use stormglass_protocol::wire::{IndexQuery, QueryCost};
 use stormglass_world::WallTime;
 use stormglass_world::any::BoxFuture;
@@ -49,7 +49,7 @@ impl Search {
         Self { range: (from, until), ..Self::index(Wanted { on: index.to_string(), ..Wanted::default() }) }
     }
 
-    /// Restricts an index query to the rows with these keys. Needs cluster version 5.
+    /// Restricts an index query to the rows with these keys.
     #[doc(hidden)]
     #[must_use]
     pub fn among_keys(self, keys: Option<(Bytes, Bytes)>) -> Self {
@@ -62,7 +62,7 @@ impl Search {
         Self { refinement, ..self }
     }
 
-    /// Reverses the order. Needs cluster version 4.
+    /// Reverses the order.
     #[must_use]
     pub fn descending(self, is_descending: bool) -> Self {
         Self { order: Order::descending_if(is_descending), ..self }
@@ -77,7 +77,7 @@ pub struct Row {
     pub key: Bytes,
     /// Its newest value.
     pub value: Bytes,
-    /// Its version, for a conditional write; `None` if the node runs an older build.
+    /// Its version, for a conditional write; `None` from [`Requester::search_unversioned`].
     pub version: Option<Stamp>,
     /// When the value expires; `None` if it does not.
     pub expires: Option<WallTime>,
@@ -126,7 +126,7 @@ impl Requester {
         Box::pin(self.search_in(true, (search, after, limit), level, timeout))
     }
 
-    /// Like [`Requester::search`], without the versions of the rows. That saves a round trip with an older node.
+    /// Like [`Requester::search`], without the versions of the rows.
     #[inline(never)]
     pub fn search_unversioned<'a>(
         &'a mut self,
@@ -186,15 +186,9 @@ impl Requester {
     }
 
     async fn read_page(&mut self, request: ReadPage, wants_versions: bool, timeout: Duration) -> Reported<Page> {
-        let Some(released) = request.clone().released(super::micros(timeout)) else {
-            return self.execute(request, timeout).await;
-        };
-        if wants_versions {
-            let page = self.execute(request, timeout).await;
-            if !page.result.as_ref().is_err_and(|error| error.code == ErrorCode::UpgradeRequired) {
-                return page;
-            }
+        if !wants_versions && let Some(scan) = request.clone().into_scan(super::micros(timeout)) {
+            return self.execute(scan, timeout).await.map(Page::from);
         }
-        self.execute(released, timeout).await.map(Page::from)
+        self.execute(request, timeout).await
     }
 }

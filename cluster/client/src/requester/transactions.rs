@@ -139,7 +139,7 @@ impl Transaction {
         self
     }
 
-    /// Returns versions and reasons, but no values, so that large documents do not exceed the limit of the reply. Needs cluster version 5.
+    /// Returns versions and reasons, but no values, so that large documents do not exceed the limit of the reply.
     pub fn without_values(mut self) -> Self {
         self.0.omits_values = true;
         self
@@ -217,7 +217,7 @@ impl Transacted {
 }
 
 impl Requester {
-    /// Runs a transaction, which is strictly serializable with all other operations on its keys. Needs cluster version 4. The items name
+    /// Runs a transaction, which is strictly serializable with all other operations on its keys. The items name
     /// their own keyspaces and options; those of this client do not apply.
     #[inline(never)]
     pub fn transact<'a>(
@@ -259,7 +259,7 @@ impl Requester {
     }
 
     /// Gives the next write, batch of writes or transaction an idempotency key of 1 to 255 bytes. For ten minutes, a repeat with that key
-    /// returns the first result. It needs a linearizable keyspace and cluster version 4, and costs as much as a transaction.
+    /// returns the first result. It needs a linearizable keyspace, and costs as much as a transaction.
     pub fn set_idempotency_key(&mut self, key: Option<Bytes>) {
         self.idempotency_key = key;
     }

@@ -86,12 +86,6 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
         return Ok(ExitCode::SUCCESS);
     };
     say(&format!("stormglass: backup {number} is INCOMPLETE: {defect}"));
-    for (node, BackupState { folder, .. }) in made.nodes.iter().filter(|(node, _)| made.legacy.contains(node)) {
-        say(&format!(
-            "stormglass: {node} runs an earlier version and cannot mark it as incomplete; remove backup {number} \
-             from {folder} with `stormglass backups --remove`"
-        ));
-    }
     Ok(ExitCode::from(1))
 }
 

@@ -4,8 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use super::compat;
-
 /// A member's status entries, by name.
 pub(super) type Facts = BTreeMap<String, String>;
 
@@ -22,7 +20,7 @@ impl Condition {
 
     /// The fault of the member's disk.
     pub(super) fn of_disk(facts: &Facts) -> Option<Self> {
-        let (state, entry) = match facts.get("disk_state").map_or_else(|| compat::disk_state(facts), String::as_str) {
+        let (state, entry) = match facts.get("disk_state")?.as_str() {
             "hung" => ("hung", "engine_state"),
             "read_only" => ("read-only", "engine_state"),
             "full" if facts.contains_key("disk_full") => ("full", "disk_full"),
@@ -56,10 +54,12 @@ mod tests {
     #[test]
     fn each_fault_of_a_member_has_its_state() {
         assert_eq!(state(&[("disk_state", "hung"), ("engine_state", "reworded")]), Some("hung"));
-        assert_eq!(state(&[("engine_state", "the disk is hung: a write has been waiting for 9 s")]), Some("hung"));
-        assert_eq!(state(&[("engine_state", "sync: input/output error")]), Some("read-only"));
-        assert_eq!(state(&[("engine_state", "healthy"), ("disk_full", "append: no space")]), Some("full"));
-        assert_eq!(state(&[("cannot_write_reason", "the disk is full: 0 bytes are left")]), Some("full"));
+        assert_eq!(
+            state(&[("disk_state", "read_only"), ("engine_state", "sync: input/output error")]),
+            Some("read-only")
+        );
+        assert_eq!(state(&[("disk_state", "full"), ("disk_full", "append: no space")]), Some("full"));
+        assert_eq!(state(&[("disk_state", "full"), ("cannot_write_reason", "0 bytes are left")]), Some("full"));
         assert_eq!(state(&[("out_of_service", "the node is not a metadata voter yet")]), Some("not ready"));
         assert_eq!(Condition::of_log(7, 9).map(|condition| condition.state), Some("lagging"));
     }
@@ -67,7 +67,7 @@ mod tests {
     #[test]
     fn the_faults_of_other_members_do_not_count() {
         let reason = "8 of 8 partitions have too few replicas: n2 does not respond; n3: the disk is full";
-        assert_eq!(state(&[("engine_state", "healthy"), ("cannot_write_reason", reason), ("ready", "no")]), None);
+        assert_eq!(state(&[("disk_state", "healthy"), ("cannot_write_reason", reason), ("ready", "no")]), None);
         assert_eq!(Condition::of_log(10, 9), None);
     }
 }

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::json;
-use stormglass_node::Feature;
 use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
@@ -135,14 +134,7 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
 
 /// Accepts the loss, and follows the node's rebuild for as long as it makes progress. Returns the Raft log index.
 pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
-    let rebuilds = admin(asked).await?.supports(Feature::Handover).await?;
     let entry = commit(Command::AcceptLoss { node }, asked).await?;
-    if !rebuilds {
-        say(&format!(
-            "below cluster version {} it serves without a rebuild: run `stormglass repair` now",
-            Feature::Handover.since()
-        ));
-    }
     let client = connect(&asked.address).await?;
     let mut ticker = Ticker::new();
     while let Some(placement) = client.admin().timeout(asked.timeout).topology(false).await?.placement()
@@ -184,8 +176,7 @@ pub(crate) async fn remove(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
 
 /// Rewords the refusal to remove a node that holds partitions, if the node is being drained already.
 pub(crate) async fn unless_draining(failed: Failed, node: NodeId, asked: &Asked) -> Failed {
-    // Leaders that predate error codes give every refusal the general one.
-    if !matches!(failed.code(), ErrorCode::InvalidState | ErrorCode::Unavailable) || !failed.is_not_applied() {
+    if failed.code() != ErrorCode::InvalidState || !failed.is_not_applied() {
         return failed;
     }
     let topology =

@@ -7,7 +7,6 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 use serde_json::json;
-use stormglass_node::Feature;
 use stormglass_node::metadata::Metadata;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::restore::describe_keyspace;
@@ -15,7 +14,7 @@ use stormglass_node::ring::Placement;
 use stormglass_node::world::NodeId;
 use stormglass_server::members::{Roster, status_of};
 
-use super::arguments::{AcceptLoss, Cluster, Drain, OfNode, Rebalance, Replace};
+use super::arguments::AcceptLoss;
 use super::{STATUS, durability};
 use crate::arguments::Asked;
 use crate::connection::{connect, print_entry};
@@ -118,28 +117,6 @@ pub(super) async fn accept_loss(accept: &AcceptLoss, json: bool) -> Result<ExitC
     let preview = json!({ "dry_run": true, "node": member, "is_rebuilding": has_new_disk, "discards": exposures });
     print(&if json { preview.to_string() } else { "dry run: nothing was changed".to_string() });
     Ok(ExitCode::SUCCESS)
-}
-
-/// Warns before a command that gives up a replica, if the cluster version does not hand its rows over.
-pub(super) async fn warn_of_old_version(command: &Cluster) {
-    let (Cluster::AcceptLoss(AcceptLoss { asked, .. })
-    | Cluster::Drain(Drain { abort: false, asked, .. })
-    | Cluster::Remove(OfNode { asked, .. })
-    | Cluster::Replace(Replace { asked, .. })
-    | Cluster::Rebalance(Rebalance { pause: false, stop: false, asked, .. })) = command
-    else {
-        return;
-    };
-    // The command itself reports a node that does not answer.
-    let brief = Asked { timeout: asked.timeout.min(STATUS), ..asked.clone() };
-    let Ok(metadata) = topology(&brief).await else { return };
-    if metadata.cluster() != 0 && !metadata.supports(Feature::Handover) {
-        say(&format!(
-            "stormglass: at cluster version {}, this command can lose acknowledged writes;",
-            metadata.version()
-        ));
-        say("run `stormglass cluster upgrade` first");
-    }
 }
 
 #[cfg(test)]

@@ -3,7 +3,6 @@
 
 pub mod arguments;
 mod backup;
-mod compat;
 mod condition;
 mod download;
 pub(crate) mod durability;
@@ -23,7 +22,6 @@ use std::time::Duration;
 use engine::world::World;
 use engine::world::real::RealWorld;
 use serde_json::{Value, json};
-use stormglass_node::Feature;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Command, Founding, Member, Request};
 use stormglass_node::outcome::ErrorCode;
@@ -34,7 +32,7 @@ use self::arguments::{Add, Cluster, Drain, Init, Move, OfNode, Replication, Weig
 use self::status::status;
 use crate::arguments::Asked;
 use crate::boxed::boxed;
-use crate::connection::{admin, change, connect, document, print_entry, wait_for};
+use crate::connection::{change, connect, document, print_entry, wait_for};
 use crate::error::Failed;
 use crate::output::{print, say};
 
@@ -42,7 +40,6 @@ use crate::output::{print, say};
 pub(crate) const STATUS: Duration = Duration::from_secs(1);
 
 pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, Failed> {
-    loss::warn_of_old_version(command).await;
     match command {
         Cluster::Init(init) => boxed(found(init, json)).await,
         Cluster::Status(asked) => boxed(status(asked, json)).await,
@@ -52,14 +49,11 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
         Cluster::Replace(replace) => boxed(rebalance::replace(replace, json)).await,
         Cluster::Readmit(OfNode { member, asked }) => boxed(readmit(*member, asked, json)).await,
         Cluster::AcceptLoss(accept) => boxed(loss::accept_loss(accept, json)).await,
-        Cluster::Replication(Replication { replication, asked }) => {
-            admin(asked).await?.require(Feature::ReplicationChanges).await?;
-            Ok(print_entry(
-                &format!("set the replication factor to {replication}"),
-                durability::set_replication("", *replication, asked).await?,
-                json,
-            ))
-        }
+        Cluster::Replication(Replication { replication, asked }) => Ok(print_entry(
+            &format!("set the replication factor to {replication}"),
+            durability::set_replication("", *replication, asked).await?,
+            json,
+        )),
         Cluster::Upgrade(asked) => boxed(durability::upgrade(asked, json)).await,
         Cluster::Recover(recover) => boxed(recovery::recover(recover, json)).await,
         Cluster::Rejoin(rejoin) => boxed(recovery::rejoin(rejoin, json)).await,

@@ -138,9 +138,9 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
         .expiry(wanted.ttl.ttl)
         .keep_ttl(wanted.ttl.keep_ttl)
         .set_idempotency_key(wanted.once.key());
-    let (Updated { version, value: document, retries, .. }, report) =
+    let (Updated { version, value: document, .. }, report) =
         update(call, &key, wanted.if_version, target, json).await?;
-    let cost = patch_cost_json(&patch, &document, retries);
+    let cost = patch_cost_json(&patch, &document);
     if json {
         let mut fields = object_of_key(&key);
         fields.insert("version".to_string(), version.to_string().into());

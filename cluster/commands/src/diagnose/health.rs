@@ -75,7 +75,7 @@ impl Answer {
         self.facts.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str())
     }
 
-    /// Why the node cannot write, if it cannot. Older builds report only the engine state.
+    /// Why the node cannot write, if it cannot.
     fn obstacle(&self) -> Option<&str> {
         match self.fact("can_write") {
             Some("yes") => None,

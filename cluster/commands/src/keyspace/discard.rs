@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde_json::json;
-use stormglass_node::Feature;
 use stormglass_node::cells::{Rows, Selection};
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Command, Kind, TableDefinition};
@@ -85,7 +84,6 @@ pub(super) async fn drop_keyspace(discard: &Discard, json: bool) -> Result<ExitC
 
 pub(super) async fn truncate(discard: &Discard, json: bool) -> Result<ExitCode, Failed> {
     let mut admin = admin(&discard.asked).await?;
-    admin.require(Feature::Truncation).await?;
     announce(discard, false, json).await?;
     if discard.dry_run {
         return Ok(ExitCode::SUCCESS);

@@ -12,7 +12,6 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
-use stormglass_node::Feature;
 use stormglass_node::client::{BuildProgress, Client};
 use stormglass_node::documents::IndexDefinition;
 use stormglass_node::metadata::Command;
@@ -95,9 +94,6 @@ pub(crate) async fn indexes(command: &Indexes, json: bool) -> Result<ExitCode, F
         Indexes::Create(create) => {
             let Create { of, on, range, each, unique, no_wait } = create;
             let on = IndexDefinition::new(on, *range, *each).map_err(|error| Failed::usage(error.to_string()))?;
-            if on.is_compound() {
-                admin(&of.asked).await?.require(Feature::CompoundIndexes).await?;
-            }
             let keyspace = of.keyspace.clone();
             let name = of.name.clone();
             let made = if *unique {

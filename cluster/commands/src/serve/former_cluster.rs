@@ -38,7 +38,7 @@ pub(super) async fn search(node: &Node<RealClusterWorld>, own: NodeId, listed: &
             JoinSet::from_iter(others.map(|(_, address)| tokio::time::timeout(TIMEOUT, ask(own, address.clone()))));
         while let Some(answer) = asked.join_next().await {
             if let Ok(Ok(Some((witness, cluster)))) = answer {
-                return group.deliver_membership_notice(witness, cluster);
+                return node.group().deliver_membership_notice(witness, cluster);
             }
         }
         tokio::time::sleep(INTERVAL).await;

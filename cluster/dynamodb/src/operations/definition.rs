@@ -22,11 +22,7 @@ pub(super) async fn create(call: Call<'_>, mut table: Table) -> Result<Table> {
     }
     let description = &mut table.description;
     let has_stream = description.stream.is_some();
-    if has_stream && !call.is_extended() {
-        // A node that has just started may not know the cluster's version yet.
-        call.store.catch_up().await?;
-    }
-    if has_stream && call.is_extended() {
+    if has_stream {
         description.open_stream(None, None, Cut::default(), description.created_micros);
     }
     call.store.define(&table.name, table.definition(), has_stream.then_some(true)).await?;
@@ -58,7 +54,7 @@ pub(super) async fn change_table(
 /// Returns `false` if the table has changed meanwhile.
 pub(super) async fn delete(call: Call<'_>, table: &Table) -> Result<bool> {
     let is_readable = |stream: &Stream| stream.is_in(table.feed) && !stream.has_expired(call.now_seconds());
-    if !call.is_extended() || !table.description.streams().any(is_readable) {
+    if !table.description.streams().any(is_readable) {
         return call.store.drop_table(&table.name).await.map(|()| true);
     }
     if !table.description.is_deleting {
@@ -80,9 +76,6 @@ async fn switch_stream(call: Call<'_>, before: &Table, after: &mut Description) 
     let is_enabled = after.enabled_stream().is_some();
     if is_enabled == before.description.enabled_stream().is_some() {
         return Ok(None);
-    }
-    if !call.is_extended() {
-        return Ok(Some(is_enabled));
     }
     if is_enabled {
         let start = cut(call, before).await?;

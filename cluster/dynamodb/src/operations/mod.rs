@@ -25,7 +25,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use serde_json::{Map, Value as Json};
-use stormglass_node::Feature;
 use stormglass_node::access::Need;
 
 use self::locks::Locks;
@@ -112,14 +111,9 @@ impl Call<'_> {
         self.store.now_micros() / 1_000_000
     }
 
-    /// Whether every node keeps the extended fields of a description.
-    fn is_extended(self) -> bool {
-        self.store.supports(Feature::ExtendedTables)
-    }
-
     /// Whether settings without an effect are accepted.
     fn echoes(self) -> bool {
-        self.shared.is_local && self.is_extended()
+        self.shared.is_local
     }
 
     fn known_table(self, name: &str) -> Result<Option<Arc<Table>>> {

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! A proposer takes all waiting changes of an item in one ballot, so they never conflict. Reading first is cheaper for a condition that
-//! fails, and keeps the old item out of the row's receipt. It is the only way to return a large item, and below cluster version 5.
+//! fails, and keeps the old item out of the row's receipt. It is the only way to return a large item.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +15,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use stormglass_items::change;
 pub(super) use stormglass_items::draft::{Draft, Images, Verb};
-use stormglass_node::Feature;
 use stormglass_node::access::Need;
 
 use super::Call;
@@ -74,7 +73,7 @@ impl Mutation {
 
     /// The form that the item's proposer evaluates; `None` if it cannot.
     pub(super) fn change(&self, call: Call<'_>) -> Option<Bytes> {
-        call.store.supports(Feature::ItemChanges).then(|| change::encode(&self.draft, &self.indexes)).flatten()
+        call.store.evaluates_changes().then(|| change::encode(&self.draft, &self.indexes)).flatten()
     }
 
     /// Applies it alone. The images that are not `wanted` may be missing. The old one implies the new one.
@@ -87,7 +86,7 @@ impl Mutation {
         store.authorize(self.need())?;
         let reads_first = self.draft.verb != Verb::Update || wanted != Returned::Nothing;
         if reads_first
-            && store.supports(Feature::ItemChanges)
+            && store.evaluates_changes()
             && let Some(_turn) = call.shared.locks.try_take(self.address.clone()).await
         {
             match self.compare_and_set(call, self.read(call).await?).await? {

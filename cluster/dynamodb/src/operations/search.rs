@@ -8,7 +8,6 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use serde_json::Value as Json;
-use stormglass_node::Feature;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::tables::index_name;
 
@@ -40,8 +39,6 @@ pub(super) struct Search<'r> {
     pub(super) projection: Option<Projection>,
     /// In an index, the table's keys that it reads.
     pub(super) keys: Option<Bounds>,
-    /// Below cluster version 5, a segment reads the whole index and selects its items. This is the segment, and their number.
-    pub(super) segment: Option<(u64, u64)>,
 }
 
 /// Checks the constraints of the API model, and returns the table's name.
@@ -112,7 +109,6 @@ impl<'r> Search<'r> {
             filter,
             projection: scope.projection()?,
             keys: None,
-            segment: None,
         })
     }
 
@@ -226,9 +222,7 @@ impl<'r> Search<'r> {
             }
             for (_, stored, _) in page.rows {
                 let item = last.insert(decode(&stored)?);
-                if view.index.is_none_or(|index| index.key.covers(item))
-                    && self.segment.is_none_or(|(segment, total)| view.segment_of(item, total) == segment)
-                {
+                if view.index.is_none_or(|index| index.key.covers(item)) {
                     found.add(self, view, item);
                 }
                 if found.scanned == self.limit || found.bytes.max(found.fetched_bytes) >= PAGE_BYTES {
@@ -319,7 +313,7 @@ pub(super) async fn query(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     let view = search.view(&table)?;
     let position = search.start.as_ref().map(|start| view.position(start)).transpose()?;
     let mut bounds = view.bounds(&condition)?;
-    search.keys = view.local_keys(&condition).filter(|_| call.store.supports(Feature::IndexKeyRanges));
+    search.keys = view.local_keys(&condition);
     if let Some((start, position)) = search.start.as_ref().zip(position) {
         view.check_start(start, &condition)?;
         bounds.pass(position, is_descending);
@@ -355,8 +349,7 @@ pub(super) async fn scan(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let mut bounds = Bounds::default();
     match view.index {
         None => bounds = keys.unwrap_or_default(),
-        Some(_) if call.store.supports(Feature::IndexKeyRanges) => search.keys = keys,
-        Some(_) => search.segment = segment,
+        Some(_) => search.keys = keys,
     }
     if let Some(start) = &search.start {
         view.check_types(start)?;

@@ -139,7 +139,7 @@ async fn read(call: Call<'_>, arn: &str, shard: u16, start: Start, limit: usize)
             Ok((changes, _)) => stream.is_enabled && changes.iter().any(|change| change.transaction.is_some()),
             Err(error) => error.status() == 400 && !error.is_transient(),
         };
-        if may_be_outdated && call.is_extended() {
+        if may_be_outdated {
             call.store.catch_up().await?;
         }
         let (table, stream) = find(call, arn).await?;

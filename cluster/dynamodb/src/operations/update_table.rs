@@ -237,7 +237,7 @@ pub(super) async fn update_table(call: Call<'_>, request: Members<'_>) -> Result
     let change = |description: &mut Description| {
         changes.apply(description, call.store.now_micros())?;
         settings.apply(description);
-        if changes.class.is_some() && call.is_extended() {
+        if changes.class.is_some() {
             description.class_changed_seconds = Some(call.now_seconds());
         }
         Ok(())

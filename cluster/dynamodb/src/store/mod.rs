@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use stormglass_node::Feature;
 use stormglass_node::access::Need;
 pub use stormglass_node::client::Returned;
 use stormglass_node::client::{Change, Cursor, Start};
@@ -157,8 +156,8 @@ pub trait Store: Send + Sync {
     /// Writes all keys or none.
     fn transact(&self, writes: Vec<Write>, token: Option<Token>) -> Pending<'_, Transacted>;
 
-    /// Whether the cluster's version has a feature.
-    fn supports(&self, feature: Feature) -> bool;
+    /// Whether [`Store::change`] may be used. Otherwise the endpoint computes each item itself.
+    fn evaluates_changes(&self) -> bool;
     /// A cut of a table's feed that has the changes that were committed before this call.
     fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut>;
     /// The number of shards of every stream.

@@ -7,7 +7,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::{Clock, Instant, World};
 use futures_util::future::BoxFuture;
-use stormglass_node::Feature;
 use stormglass_node::access::{Caller, Credential, Need, Origin};
 use stormglass_node::client::{
     Change, Client, Condition, Cursor, Events, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
@@ -196,11 +195,6 @@ impl Store for NodeStore {
                 Err(error) if error.message == Refused::KeyspaceWasRemoved(name.to_string()).to_string() => {
                     Err(Error::new(ErrorKind::ResourceInUse, error.message))
                 }
-                // A leader of an older build can only say that it does not understand the command.
-                Err(mut error) if error.code == ErrorCode::UpgradeRequired => {
-                    error.message = Feature::Tables.needs_upgrade();
-                    Err(error.into())
-                }
                 result => Ok(result.map(|()| true)?),
             }
         })
@@ -341,8 +335,8 @@ impl Store for NodeStore {
         })
     }
 
-    fn supports(&self, feature: Feature) -> bool {
-        self.node.supports(feature)
+    fn evaluates_changes(&self) -> bool {
+        true
     }
 
     fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut> {

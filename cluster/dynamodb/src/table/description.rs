@@ -1,5 +1,4 @@
 //! The stored description of a table. Its serde names are a format: add fields with a default, and rename none.
-//! An older build drops the fields that it does not know, so those marked "extended" are set only with `Feature::ExtendedTables`.
 //!
 //! Throughput, the billing mode and the table class are stored and reported, and limit nothing.
 
@@ -34,7 +33,7 @@ pub(crate) struct Index {
     pub(crate) included: Option<Vec<String>>,
     pub(crate) throughput: Throughput,
     pub(crate) on_demand: OnDemand,
-    /// Extended, and only echoed.
+    /// Only echoed.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) warm: Warm,
 }
@@ -76,19 +75,17 @@ pub(crate) struct Description {
     /// The attribute with the time of expiry.
     pub(crate) time_to_live: Option<String>,
     pub(crate) tags: BTreeMap<String, String>,
-    /// Extended: the disabled streams before the latest, oldest first.
+    /// The disabled streams before the latest, oldest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) earlier_streams: Vec<Stream>,
-    /// Extended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) class_changed_seconds: Option<u64>,
-    /// Extended.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) echoed: Echoed,
-    /// Extended: whether the table is to be dropped as soon as its stream has ended.
+    /// Whether the table is to be dropped as soon as its stream has ended.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) is_deleting: bool,
-    /// Extended: in an archive, the name of the deleted table.
+    /// In an archive, the name of the deleted table.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) former_name: Option<String>,
 }

@@ -15,7 +15,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_metadata::Command;
 use stormglass_metadata::Member;
-use stormglass_protocol::Feature;
 use stormglass_protocol::wire::{GroupMessage, Responder};
 use stormglass_world::{ClusterWorld, Network, NodeId};
 

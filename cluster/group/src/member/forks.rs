@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use stormglass_protocol::Feature;
 use stormglass_protocol::message::SenderState;
 use stormglass_protocol::rpc::{Contact, Lineage};
 use stormglass_protocol::wire::{Acknowledgements, StateHash};

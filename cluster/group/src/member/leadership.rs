@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use stormglass_metadata::Command;
 use stormglass_metadata::PeerIdentity;
-use stormglass_protocol::Feature;
 use stormglass_world::{Instant, NodeId};
 
 use super::addresses::Addresses;

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use stormglass_metadata::Proposal;
 use stormglass_metadata::{Member, Metadata};
-use stormglass_protocol::Feature;
 use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::wire::{Acknowledgements, GroupMessage, LogPosition, StateHash};
 use stormglass_raft::{Body, Machine, Outputs, Settings, Stored};

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use stormglass_metadata::Command;
 use stormglass_metadata::Refused;
-use stormglass_protocol::Feature;
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_world::NodeId;
 

@@ -1,7 +1,6 @@
 //! Detects a disk that has lost log entries which it acknowledged, such as a restored VM snapshot. It has probably lost rows too.
 //! The members tell each other what each disk has acknowledged (`acknowledged.rs`).
 
-use stormglass_protocol::Feature;
 use stormglass_protocol::wire::Acknowledgements;
 use stormglass_raft::{Message, MessageBody};
 

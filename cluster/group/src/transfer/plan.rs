@@ -17,7 +17,6 @@ use super::Progress;
 use super::set::{Cursor, Readiness, SetTransfer, Setback};
 use stormglass_metadata::Command;
 use stormglass_metadata::SetSources;
-use stormglass_protocol::Feature;
 use stormglass_protocol::replica_set::Disk;
 use stormglass_protocol::ring::{Factor, Handover, KeyspaceGroup, PartitionId, Placement};
 use stormglass_world::NodeId;
@@ -185,7 +184,6 @@ impl Plan {
         let disk = self.own.number;
         let epoch = self.placement.epoch();
         let unread = grouped(self.fills().flat_map(|(id, set)| set.unread().map(|source| (*id, source))));
-        let unread = if self.placement.supports(Feature::Handover) { unread } else { Vec::new() };
         Some(match self.is_rebuild() {
             true => Command::DiskFilled { node, disk, epoch, unread },
             false => Command::PartitionsFilled { node, disk, epoch, unread },
@@ -239,7 +237,7 @@ impl Plan {
                          follow the runbook \"Dead node\""
                 )
             }
-            Some(Setback::Silent) if self.placement.supports(Feature::Handover) => {
+            Some(Setback::Silent) => {
                 format!(
                     "{source} is not responding; if its disk is permanently lost, run `stormglass cluster \
                          accept-loss {source}`"

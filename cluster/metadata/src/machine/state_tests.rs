@@ -270,7 +270,7 @@ fn metadata_with_something_unknown_is_refused() {
 fn disk_replacement_follows_the_replica_set_rules() {
     let mut tried = Tried::new();
     let replace = |disk, instead_of| Command::ReplaceDisk { node: NodeId(1), disk, instead_of, speaks: 1 };
-    let filled = |disk, epoch| Command::DiskFilled { node: NodeId(1), disk, epoch };
+    let filled = |disk, epoch| Command::DiskFilled { node: NodeId(1), disk, epoch, unread: Vec::new() };
     let configurations = |tried: &Tried| {
         let placement = tried.metadata.placement().unwrap();
         placement.all().map(|partition| placement.configuration(partition)).collect::<Vec<_>>()
@@ -309,7 +309,8 @@ fn disk_replacement_follows_the_replica_set_rules() {
 fn results_are_stored_as_text_until_cluster_version_2() {
     let mut tried = Tried::new();
     tried.metadata.table.remove("rules");
-    let refused = |tried: &mut Tried| tried.apply(Command::RemoveNode { node: NodeId(9) }).unwrap_err().to_string();
+    let refused =
+        |tried: &mut Tried| format!("{:?}", tried.apply(Command::RemoveNode { node: NodeId(9) }).unwrap_err());
     let commands = |tried: &mut Tried| {
         tried.apply(add(4, "10.0.0.4:7101")).unwrap();
         tried.apply(Command::KnowDisk { node: NodeId(4), disk: 40, instead_of: 0, speaks: 1 }).unwrap();

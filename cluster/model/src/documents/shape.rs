@@ -172,15 +172,6 @@ impl Reshape {
         Ok(())
     }
 
-    /// Checks that a step works without stored schema versions, and means the same to older builds.
-    #[doc(hidden)]
-    pub fn check_unversioned(changes: &[Self]) -> Result<(), DocumentError> {
-        if let Some(path) = changes.iter().flat_map(Self::paths).find(|path| outside_arrays(path) != *path) {
-            return Err(DocumentError::Malformed(format!("the path `{path}` leads into an array")));
-        }
-        Self::check_disjoint(changes)
-    }
-
     /// Whether this wraps the value that `earlier` moves. That pair is idempotent, and so is its inverse.
     fn wraps_target_of(&self, earlier: &Self) -> bool {
         matches!((earlier, self), (Self::Move { to, .. }, Self::Wrap { at }) if to == at)
@@ -440,12 +431,12 @@ mod tests {
             vec![moved("a", "b.c"), wrap("b")],
             vec![wrap("b"), moved("a", "b")],
             vec![moved("a", "b"), wrap("b"), wrap("b")],
-            vec![moved("l[].a", "l[].b")],
         ] {
-            assert!(Reshape::check_unversioned(&step).is_err(), "{step:?}");
+            assert!(Reshape::check_disjoint(&step).is_err(), "{step:?}");
             assert!(Reshape::check_new(&step).is_ok(), "{step:?}");
         }
-        assert!(Reshape::check_unversioned(&[moved("a", "x.a"), moved("ab", "x.ab")]).is_ok());
+        assert!(Reshape::check_new(&[moved("l[].a", "l[].b")]).is_ok());
+        assert!(Reshape::check_disjoint(&[moved("a", "x.a"), moved("ab", "x.ab")]).is_ok());
     }
 
     #[test]

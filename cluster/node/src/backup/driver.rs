@@ -6,9 +6,9 @@
 //! ```
 //!
 //! Rows are only meaningful with the placement they were stored under, so all checkpoints must be of one epoch. Data may move during
-//! the copy. A node that predates checkpoints fixes its rows when it copies them; with such a node the epoch must not change until the end.
+//! the copy.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stormglass_client::requester::Requester;
@@ -19,7 +19,7 @@ use crate::api::malformed;
 use crate::backup::{BackupReply, BackupRequest, Coverage, Manifest};
 use crate::metadata::Request;
 use crate::metadata::{Answer, GroupStatus, Metadata};
-use crate::outcome::{Error, ErrorCode, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::relay::Relay;
 use crate::wire::BackupState;
 use crate::world::NodeId;
@@ -42,8 +42,6 @@ pub struct ClusterBackup {
     pub manifest: Manifest,
     /// What each node copied, or why it failed.
     pub nodes: BTreeMap<NodeId, BackupState>,
-    /// Nodes of an earlier version. They store no manifest, so their part of a failed backup is not marked as incomplete.
-    pub legacy: BTreeSet<NodeId>,
 }
 
 /// Backs up the cluster with the id `cluster`. `clients` has one client for every member that is not in `without`. `timeout` applies to
@@ -103,12 +101,12 @@ async fn back_up(
     let mut attempts = 0;
     let mut manifest = loop {
         let manifest = driver.describe(ids.next_u64(), number, without).await?;
-        driver.run(&BackupRequest::Checkpoint { manifest: manifest.to_json() }, &manifest, None).await;
+        driver.run(&BackupRequest::Checkpoint { manifest: manifest.to_json() }, None).await;
         attempts += 1;
         let has_placement_changed = driver.has_reply(&BackupReply::PlacementChanged);
         let copies = driver.is_done();
         if copies {
-            driver.run(&BackupRequest::Copy { id: manifest.id }, &manifest, Some(progress)).await;
+            driver.run(&BackupRequest::Copy { id: manifest.id }, Some(progress)).await;
         }
         if attempts == ATTEMPTS_MAX || !(has_placement_changed || driver.has_reply(&BackupReply::HoldLapsed)) {
             break manifest;
@@ -119,11 +117,10 @@ async fn back_up(
         driver.sleep(BACKOFF * attempts).await;
     };
     if driver.is_done() {
-        driver.run(&BackupRequest::Commit { id: manifest.id }, &manifest, Some(progress)).await;
+        driver.run(&BackupRequest::Commit { id: manifest.id }, Some(progress)).await;
     }
     manifest.is_committed = driver.is_done();
-    let legacy = driver.parts.iter().filter(|part| part.legacy.is_some()).map(|part| part.node).collect();
-    Ok(ClusterBackup { manifest, legacy, nodes: driver.parts.into_iter().map(Part::into_result).collect() })
+    Ok(ClusterBackup { manifest, nodes: driver.parts.into_iter().map(Part::into_result).collect() })
 }
 
 fn refused(reason: impl ToString) -> Error {
@@ -160,11 +157,11 @@ impl Driver<'_> {
     }
 
     /// Polls until every node has finished the request or failed. Finished nodes are polled too, or they would time the client out.
-    async fn run(&mut self, request: &BackupRequest, manifest: &Manifest, progress: Option<&Progress>) {
+    async fn run(&mut self, request: &BackupRequest, progress: Option<&Progress>) {
         self.parts.iter_mut().for_each(|part| part.reply = BackupReply::Working);
         loop {
             for part in &mut self.parts {
-                part.poll(request, manifest).await;
+                part.poll(request).await;
             }
             if let Some(progress) = progress {
                 let done = self.parts.iter().map(|part| part.state.bytes_done).sum();
@@ -191,14 +188,6 @@ impl Driver<'_> {
     }
 }
 
-/// The progress of a node that only knows `ClientBackup`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Legacy {
-    Idle,
-    Copying,
-    Copied,
-}
-
 /// One node's part in the backup.
 struct Part<'a> {
     node: NodeId,
@@ -208,7 +197,6 @@ struct Part<'a> {
     timeouts: u32,
     state: BackupState,
     reply: BackupReply,
-    legacy: Option<Legacy>,
 }
 
 impl<'a> Part<'a> {
@@ -223,16 +211,7 @@ impl<'a> Part<'a> {
             }));
         }
         let state = client.backup(0, timeout).await?;
-        Ok(Self {
-            node,
-            disk: found.disk,
-            client,
-            timeout,
-            timeouts: 0,
-            state,
-            reply: BackupReply::Working,
-            legacy: None,
-        })
+        Ok(Self { node, disk: found.disk, client, timeout, timeouts: 0, state, reply: BackupReply::Working })
     }
 
     /// A cluster without a metadata leader can still be backed up: every node checks the epoch against its own.
@@ -243,16 +222,12 @@ impl<'a> Part<'a> {
         }
     }
 
-    async fn poll(&mut self, request: &BackupRequest, manifest: &Manifest) {
+    async fn poll(&mut self, request: &BackupRequest) {
         let is_committed = self.reply == BackupReply::Done && matches!(request, BackupRequest::Commit { .. });
         if is_committed || !matches!(self.reply, BackupReply::Working | BackupReply::Done) {
             return;
         }
-        let reply = match (self.legacy, request) {
-            (None, _) => self.ask(request).await,
-            (Some(Legacy::Idle | Legacy::Copying), BackupRequest::Copy { .. }) => self.copy_legacy(manifest).await,
-            (Some(_), _) => Ok(BackupReply::Done),
-        };
+        let reply = self.ask(request).await;
         self.timeouts = if reply.is_ok() { 0 } else { self.timeouts + 1 };
         match reply {
             Ok(reply) => self.reply = reply,
@@ -265,32 +240,9 @@ impl<'a> Part<'a> {
     }
 
     async fn ask(&mut self, request: &BackupRequest) -> Result<BackupReply, Error> {
-        match (self.client.backup_step(request.clone(), self.timeout).await, request) {
-            (Err(failure), BackupRequest::Checkpoint { .. })
-                if failure.kind == FailureKind::BadRequest && !failure.code.is_denial() =>
-            {
-                self.legacy = Some(Legacy::Idle);
-                Ok(BackupReply::Done)
-            }
-            (Ok((reply, state)), BackupRequest::Copy { .. }) => {
-                self.state = state;
-                Ok(reply)
-            }
-            (result, _) => result.map(|(reply, _)| reply),
-        }
-    }
-
-    async fn copy_legacy(&mut self, manifest: &Manifest) -> Result<BackupReply, Error> {
-        let begins = self.legacy.replace(Legacy::Copying) == Some(Legacy::Idle);
-        self.state = self.client.backup(if begins { manifest.number } else { 0 }, self.timeout).await?;
-        let reply = legacy_reply(&self.state, manifest.number);
-        if reply == BackupReply::Done {
-            let applied = group_status(self.client, self.timeout).await?.epoch;
-            let current = self.topology().await?.plan().map(|plan| plan.epoch);
-            if applied != manifest.epoch || current != Some(manifest.epoch) {
-                return Ok(BackupReply::PlacementChanged);
-            }
-            self.legacy = Some(Legacy::Copied);
+        let (reply, state) = self.client.backup_step(request.clone(), self.timeout).await?;
+        if matches!(request, BackupRequest::Copy { .. }) {
+            self.state = state;
         }
         Ok(reply)
     }
@@ -314,32 +266,5 @@ async fn group_status(client: &mut Requester, timeout: Duration) -> Result<Group
     match client.administer(Request::Status, timeout).await? {
         Answer::Status(status) => Ok(*status),
         _ => Err(malformed()),
-    }
-}
-
-/// A node that restarted during its copy reports no failure, and has no backup either.
-fn legacy_reply(state: &BackupState, number: u32) -> BackupReply {
-    if state.making == number {
-        BackupReply::Working
-    } else if !state.failure.is_empty() {
-        BackupReply::Failed(state.failure.clone())
-    } else if state.last < number {
-        BackupReply::Failed("the node restarted during the backup".to_string())
-    } else {
-        BackupReply::Done
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::assert_matches;
-
-    use super::*;
-
-    #[test]
-    fn a_node_that_restarted_during_its_copy_has_no_backup() {
-        let reply = |last, making| legacy_reply(&BackupState { last, making, ..Default::default() }, 7);
-        assert_eq!((reply(6, 7), reply(7, 0)), (BackupReply::Working, BackupReply::Done));
-        assert_matches!(reply(6, 0), BackupReply::Failed(_));
     }
 }

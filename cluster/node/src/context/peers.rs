@@ -1,5 +1,5 @@
 //! Sends a request to another node, whose service runs it with the permissions of a node.
-//! Ask `supports` first for a request that older builds lack; they answer `upgrade_required`.
+//! Ask `supports` first for a request that the last release lacks; it answers `upgrade_required`.
 
 use std::future::poll_fn;
 use std::marker::PhantomData;

@@ -282,15 +282,6 @@ impl Coordinator {
         queue.is_some_and(|queue| queue.is_contended(self.world.clock().now()))
     }
 
-    /// Before cluster version 4, the node that should propose for a contended key instead of this one: the first of its replicas that has
-    /// replied recently. All of them were asked in the ballot that revealed the competition.
-    pub(crate) fn preferred_proposer(&self, key: &Bytes) -> Option<NodeId> {
-        let now = self.is_contended(key).then(|| self.world.clock().now())?;
-        let is_live = |node: &NodeId| *node == self.node || self.last_replies.is_recent(*node, now);
-        let replicas = self.placement.replicas(self.placement.partition_of(key));
-        replicas.iter().copied().find(is_live).filter(|node| *node != self.node)
-    }
-
     /// How long a request with this timeout waits for votes before it asks again.
     pub(crate) fn retransmission_timeout(&self, request_timeout: Duration) -> Duration {
         self.vote_latency.retransmission_timeout(request_timeout).min(INTERVAL_MAX)

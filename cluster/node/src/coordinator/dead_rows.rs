@@ -20,7 +20,6 @@ use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use super::scan::{Listed, Listing, Merged, NodePage, Registers};
 use super::{Coordinator, Level};
-use crate::Feature;
 use crate::limits::MAX_SCAN_ROWS;
 use crate::metrics::Metrics;
 use crate::order::Order;
@@ -101,11 +100,7 @@ impl Coordinator {
         let placement = &self.placement;
         let order = listing.order;
         let is_plain = listing.by.is_none() && !listing.rewrites && !placement.is_moving();
-        let new = DeadRun {
-            order,
-            is_open: is_plain && placement.supports(Feature::SkippedTombstones),
-            ..DeadRun::default()
-        };
+        let new = DeadRun { order, is_open: is_plain, ..DeadRun::default() };
         let start = order.start((&listing.from, &listing.until));
         let id = (placement.keyspace(), placement.epoch(), level.to_wire(), order, Bytes::copy_from_slice(start));
         let known = self.dead_runs.lock().get(&id).filter(|_| new.is_open).cloned();

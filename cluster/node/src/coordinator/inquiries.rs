@@ -5,8 +5,7 @@
 //!                                                              "not working" ──────────▶ lost: the caller may repeat it
 //! ```
 //!
-//! A copy would queue behind the original on a slow link, and slow it further. "Lost" does not mean "not applied". Below cluster
-//! version 5 the question is a probe, which finds a slow link but not a slow replica.
+//! A copy would queue behind the original on a slow link, and slow it further. "Lost" does not mean "not applied".
 
 use std::future::poll_fn;
 use std::task::Poll;
@@ -15,7 +14,6 @@ use std::time::Duration;
 use stormglass_world::{Clock, Delivery, Instant, Lane, World};
 
 use super::Coordinator;
-use crate::Feature;
 use crate::message::{Inquiry, ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::rpc::Exchange;
@@ -77,23 +75,17 @@ impl Inquiries {
 impl Coordinator {
     pub(crate) fn inquire(&self, exchange: &Exchange, to: &[NodeId], inquiry: Inquiry) {
         let inquiry = ReplicaRequest::Inquiry(inquiry);
-        let request = if self.placement.supports(Feature::Inquiries) { &inquiry } else { &ReplicaRequest::Probe };
         for node in to {
             let mut delivery = Delivery::expiring(inquiry.lane(), LIFETIME);
             delivery.is_ordered = true;
-            self.outbox.send_as(exchange.number(), *node, request, delivery);
+            self.outbox.send_as(exchange.number(), *node, &inquiry, delivery);
         }
     }
 
     /// The time until the next inquiry about a request that was first sent at `began`. `silence` is the wait before the first.
     pub(crate) fn inquiry_interval(&self, silence: Duration, began: Instant) -> Duration {
         let waited = self.world.clock().now().saturating_since(began);
-        if self.placement.supports(Feature::Inquiries) {
-            silence.max(waited / 4).min(INTERVAL_MAX)
-        } else {
-            // Each answer causes a copy.
-            silence.max(waited).min(4 * INTERVAL_MAX)
-        }
+        silence.max(waited / 4).min(INTERVAL_MAX)
     }
 
     /// Waits for as long as a request is still on its way to a responsive node, or in progress there.

@@ -28,10 +28,6 @@ impl LastReplies {
         self.slot(node).store(recent_until.as_micros(), Ordering::Relaxed);
     }
 
-    pub(super) fn is_recent(&self, node: NodeId, now: Instant) -> bool {
-        now.as_micros() < self.slot(node).load(Ordering::Relaxed)
-    }
-
     /// A number that changes with each reply.
     pub(super) fn mark(&self, node: NodeId) -> u64 {
         self.slot(node).load(Ordering::Relaxed)
@@ -42,7 +38,7 @@ impl LastReplies {
         self.slot(node).store(0, Ordering::Relaxed);
     }
 
-    /// Whether one of `peers` has replied well after `node`. Unlike [`Self::is_recent`], this also tells them apart after an idle period.
+    /// Whether one of `peers` has replied well after `node`. This also tells them apart after an idle period.
     pub(super) fn is_silent_among(&self, node: NodeId, peers: &[NodeId]) -> bool {
         let last = |node| self.slot(node).load(Ordering::Relaxed);
         peers.iter().any(|peer| last(*peer).saturating_sub(last(node)) > LAG_MICROS)

@@ -4,7 +4,7 @@
 //!   write ─▶ waiting ─▶ a task that runs behind those already runnable ─▶ one frame for each replica ─▶ it then serves the own replica
 //! ```
 //!
-//! No timer is involved: a lone write leaves as soon as its coordinator waits, in the frame that older nodes know.
+//! No timer is involved: a lone write leaves as soon as its coordinator waits, in a frame of its own.
 //! Large values that the receiver has are left out of proposals and of replies (`versioning/digests.rs`).
 
 use std::collections::BTreeMap;
@@ -17,7 +17,6 @@ use bytes::Bytes;
 use stormglass_model::versioning::digests::{KnownValues, VALUE_BYTES_MIN, elide};
 use stormglass_world::{Clock, Delivery, Instant, Lane, World, linger, probe};
 
-use crate::Feature;
 use crate::message::{BATCH_WRITES_MAX, Claim, Digests, Header, Message, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::replica::{Replica, is_point_read, serve_batch, serve_replica};
@@ -90,10 +89,9 @@ impl Outbox {
         match request {
             // Every first write of a key under a partition promise begins with such a read.
             ReplicaRequest::Claim(Claim { is_first: false, .. }) => {
-                placement.supports(Feature::BatchedClaims)
-                    && !self.replica.flow().row_sizes.repay_digests(placement.keyspace())
+                !self.replica.flow().row_sizes.repay_digests(placement.keyspace())
             }
-            _ => request.is_batchable() && placement.supports(Feature::ReplicaBatches),
+            _ => request.is_batchable(),
         }
     }
 
@@ -108,7 +106,7 @@ impl Outbox {
     ) -> bool {
         let ReplicaRequest::Vote(accept @ ReplicaVote { row: Some(_), .. }) = request else { return false };
         let is_worthwhile = base.len() >= VALUE_BYTES_MIN.get() || self.replica.flow().row_sizes.has_full_links();
-        if !is_worthwhile || to == [self.node] || !self.replica.placement().supports(Feature::ValueDigests) {
+        if !is_worthwhile || to == [self.node] {
             return false;
         }
         let known = KnownValues::of([base], number).digests();
@@ -143,7 +141,7 @@ impl Outbox {
     fn own_read(&self, to: &[NodeId], request: &ReplicaRequest) -> Option<ReplicaRequest> {
         let placement = self.replica.placement();
         let is_worthwhile = self.replica.flow().row_sizes.repay_digests(placement.keyspace()) && to != [self.node];
-        if !is_worthwhile || !placement.supports(Feature::ValueDigests) {
+        if !is_worthwhile {
             return None;
         }
         match request {

@@ -18,7 +18,6 @@ use super::caspaxos::{Agreement, Asking, Prepared, Round};
 use super::leaderships::{Led, Seat};
 use super::vote_failures::not_its_turn;
 use super::{ConsistencyReport, Coordinator, majority};
-use crate::Feature;
 use crate::message::{Claim, ReplicaRequest};
 use crate::register::{Ballot, Wanted};
 use crate::replica::OwnState;
@@ -45,7 +44,7 @@ impl Coordinator {
             let proposer = &agreement.pending.state().proposer;
             proposer.id.is_none() && matches!(proposer.wanted, Wanted::Change(_))
         };
-        let is_eligible = self.placement.supports(Feature::PartitionProposers) && asking.counted.serves(self.node);
+        let is_eligible = asking.counted.serves(self.node);
         let is_new_key = std::mem::take(&mut agreement.is_new_key);
         if !is_eligible || needs_history || agreement.beaten > 0 {
             return Ok(None);
@@ -179,9 +178,7 @@ impl Coordinator {
         let is_first = matches!(reading, Reading::First);
         let promise = Some(promised.stamp.into());
         let mut claim = Claim { key: agreement.key.clone(), promise, is_first, known_row: None };
-        if let Reading::Later(Some(own)) = reading
-            && self.placement.supports(Feature::KnownRows)
-        {
+        if let Reading::Later(Some(own)) = reading {
             claim.known_row = Some(claim.digest(&own));
             agreement.base = Some(own);
         }

@@ -18,7 +18,6 @@ use bytes::Bytes;
 use stormglass_world::{Clock, Instant, Lane, World, probe};
 
 use super::{Coordinator, Inquiries, Level, NewWrite};
-use crate::Feature;
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
@@ -85,8 +84,6 @@ impl Coordinator {
                 return Err(Error::unknown(ErrorCode::Timeout, reason).into());
             };
             if reply.newer_epoch > self.placement.epoch() {
-                // Before cluster version 3, a replica may report the newer epoch although it has applied the update.
-                let pinned = pinned.or((!self.placement.supports(Feature::ReportedSiblingUpdates)).then_some(node));
                 let reason = format!("the coordinator has not received epoch {} yet", reply.newer_epoch);
                 let failure = Error::not_applied(ErrorCode::Unavailable, reason).unknown_if(pinned.is_some());
                 return Err(NotBegun { failure, newer_epoch: Some(reply.newer_epoch), pinned });
@@ -119,7 +116,7 @@ impl Coordinator {
     /// Sends an update to one replica, and waits for the reply; `None` on timeout.
     async fn update_on(&self, node: NodeId, update: ReplicaUpdate, timeout: Duration) -> Option<ReplicaReply> {
         let request = ReplicaRequest::Update(update.clone());
-        if node == self.node || !self.placement.supports(Feature::Inquiries) {
+        if node == self.node {
             return self.ask_one(node, &request, timeout).await;
         }
         let clock = self.world.clock();

@@ -16,7 +16,6 @@ use super::fail_fast::{self, in_vain};
 use super::hedging::Hedge;
 use super::vote_failures::{refused, timed_out};
 use super::{ConsistencyReport, Coordinator, Inquiries, Said};
-use crate::Feature;
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error};
@@ -78,9 +77,6 @@ impl Coordinator {
             }
         }
         probe("paxos: a ballot reaches its deadline");
-        if !self.placement.supports(Feature::Inquiries) {
-            self.vote_latency.note_timeout(agreement.timeout());
-        }
         let failure = timed_out(report);
         // A promise alone changes nothing.
         let proposer = &agreement.pending.state().proposer;

@@ -12,12 +12,26 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use prost::Message;
 
-use super::{Head, Segment, last_versions};
+use super::{HEAD_BYTES, Head, SPAN, Segment, bytes_of, last_versions};
 use crate::replication::transactions::record::search::search;
 use crate::versioning::{Cause, Outbox, Stamp, StoredChange};
 use crate::world::NodeId;
 
 const WRITES: u64 = 3;
+
+impl Head {
+    /// How cluster version 4 appended, whose heads a feed may still have. If this one is full, its segment must have been stored.
+    pub(super) fn append(&self, changes: Vec<StoredChange>, now_micros: u64) -> Self {
+        let mut next = if self.is_full { self.without_segment(bytes_of(&self.open)) } else { self.clone() };
+        next.follows_segment = false;
+        next.untrimmed = changes.len() as u32;
+        next.open.changes.extend(changes);
+        next.open.appended_micros = now_micros;
+        assert!((next.open.changes.len() as u64) < SPAN, "a segment has more changes than sequence numbers");
+        next.is_full = next.open.encoded_len() >= HEAD_BYTES.get();
+        next
+    }
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Rule {

@@ -1,14 +1,14 @@
 //! A keyspace's change feed: one shard for each partition, in registers of an internal keyspace.
 //!
 //! ```text
-//!   write ─▶ the row's outbox ─▶ the shard's head ─▶ a segment, once the head is full ─▶ deleted after the retention
+//!   write ─▶ the row's outbox ─▶ a segment of the shard ─▶ deleted after the retention
 //!
 //!   publish   read the head ─▶ trim its last changes from their outboxes ─▶ read outboxes ─▶ append by compare-and-set ─▶ trim
 //! ```
 //!
 //! Any node may publish. An outbox that is read after the trim holds nothing that this head has, and the append fails on any other head.
 //!
-//! From cluster version 5 on an append bypasses the head, so that its values are written once and no poll reads them:
+//! An append bypasses the head, so that its values are written once and no poll reads them. Only a head of cluster version 4 has changes.
 //!
 //! ```text
 //!   reserve the next segment in the head ─▶ create it, or take the one that another publisher has created ─▶ move the head past it
@@ -51,7 +51,7 @@ const SPAN: u64 = 10_000;
 /// The most changes of one append. Together with those of a head that is not full, they fit a segment.
 pub(crate) const APPEND_MAX: Limit<usize> = Limit::new("changes in an append to a feed", 4_096, 1);
 
-/// A head is rewritten by every append, so it is kept small.
+/// What a reader takes from one shard before it turns to the next.
 const HEAD_BYTES: Limit<usize> = Limit::new("bytes in the head of a feed shard", 8 << 10, 1);
 
 /// The end of a shard.
@@ -74,7 +74,7 @@ pub(crate) struct Head {
     /// The segments up to this one have been deleted.
     #[prost(uint64, tag = "6")]
     pub(crate) deleted: u64,
-    /// Whether the next append must be a whole segment, which may exist already. Set only from cluster version 5 on.
+    /// Whether the next append must be a whole segment, which may exist already.
     #[prost(bool, tag = "7")]
     is_reserved: bool,
     /// Whether the last append was the segment before the open one.
@@ -162,18 +162,6 @@ impl Head {
             follows_segment: true,
             ..self.without_segment(bytes_of(&self.open) + bytes_of(segment))
         }
-    }
-
-    /// The head with further changes. If this one is full, its segment must have been stored.
-    pub(crate) fn append(&self, changes: Vec<StoredChange>, now_micros: u64) -> Self {
-        let mut next = if self.is_full { self.without_segment(bytes_of(&self.open)) } else { self.clone() };
-        next.follows_segment = false;
-        next.untrimmed = changes.len() as u32;
-        next.open.changes.extend(changes);
-        next.open.appended_micros = now_micros;
-        assert!((next.open.changes.len() as u64) < SPAN, "a segment has more changes than sequence numbers");
-        next.is_full = next.open.encoded_len() >= HEAD_BYTES.get();
-        next
     }
 
     /// The head after retention has removed its oldest segment, which has this many changes and bytes.

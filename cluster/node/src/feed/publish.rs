@@ -13,7 +13,6 @@ use stormglass_world::{linger, probe};
 use super::retention::expire;
 use super::store::{ShardWriter, segment};
 use super::{APPEND_MAX, Segment, last_versions};
-use crate::Feature;
 use crate::api::{RegisterCommand, RegisterReply};
 use crate::context::NodeContext;
 use crate::coordinator::{Backlog, Shard, ShardLimits};
@@ -150,23 +149,17 @@ impl Publisher<'_> {
     /// Returns whether the shard now ends with these changes.
     async fn append(&mut self, new: &Segment) -> Result<bool, Error> {
         let shard = &mut self.shard;
-        let is_direct = shard.feed.target.coordinator.placement().supports(Feature::DirectSegments);
-        if is_direct && !shard.head.is_reserved && !shard.replace(shard.head.reserve()).await? {
+        if !shard.head.is_reserved && !shard.replace(shard.head.reserve()).await? {
             return Ok(false);
         }
         if shard.head.is_full {
             probe("feed: a full head becomes a segment");
             shard.store(shard.head.number, &shard.head.open, None).await?;
         }
-        let mut is_own = true;
-        let next = if shard.head.is_reserved {
-            probe("feed: an append is stored as a segment");
-            is_own = shard.store(shard.head.reserved(), new, Some(Condition::Absent)).await?;
-            let other = if is_own { None } else { segment(&shard.feed, shard.number, shard.head.reserved()).await? };
-            shard.head.append_segment(other.as_ref().unwrap_or(new))
-        } else {
-            shard.head.append(new.changes.clone(), new.appended_micros)
-        };
+        probe("feed: an append is stored as a segment");
+        let is_own = shard.store(shard.head.reserved(), new, Some(Condition::Absent)).await?;
+        let other = if is_own { None } else { segment(&shard.feed, shard.number, shard.head.reserved()).await? };
+        let next = shard.head.append_segment(other.as_ref().unwrap_or(new));
         linger(&self.context.world, "a publisher waits before it appends").await;
         Ok(shard.replace(next).await? && is_own)
     }

@@ -10,7 +10,6 @@ use super::Cursor;
 use super::barrier::Barrier;
 use super::run::{Round, RunReader, SHARDS_AT_ONCE};
 use super::store::head;
-use crate::Feature;
 use crate::api::{FeedPage, ReadFeed, Sequenced};
 use crate::context::{NodeContext, Target};
 use crate::limits::MAX_SCAN_ROWS;
@@ -103,9 +102,8 @@ pub(crate) async fn read(
     let now = context.world.clock().now();
     let hurries_from = now + deadline.saturating_since(now) / 4;
     let reader = RunReader { context, feed, may_lag: request.skips_barrier, limit, hurries_from };
-    let has_barrier = context.coordinator().placement().supports(Feature::FeedBarrier) && !request.skips_barrier;
     let looks_idle = Notify::new();
-    if !has_barrier {
+    if request.skips_barrier {
         return fill(&reader, page, &shards, SHARDS_AT_ONCE, &looks_idle).await;
     }
     let mut barrier = Box::pin(async {

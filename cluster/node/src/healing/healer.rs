@@ -19,7 +19,6 @@ use stormglass_group::Group;
 use stormglass_world::{Clock, Tasks, World, probe};
 
 use super::{Content, region, sources};
-use crate::Feature;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::hints::Hints;
@@ -307,7 +306,7 @@ impl Pass<'_> {
     async fn report_loss(&mut self, id: u32) -> Result<(), String> {
         let catalog = self.group.keyspaces();
         let matters = catalog.tracking(id).is_some() || catalog.name_of(id).is_some_and(is_internal);
-        if matters && !self.reported.contains(&id) && self.group.placement().supports(Feature::LossTracking) {
+        if matters && !self.reported.contains(&id) {
             let report = Request::Change(Command::ReportLoss { id });
             let reported = self.group.execute(report, self.context.transactions.new_caller(), TIMEOUT).await;
             reported.map_err(|error| format!("the loss cannot be recorded: {}", error.message))?;

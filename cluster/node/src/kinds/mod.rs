@@ -14,7 +14,6 @@ use crate::data_model::{DataModel, KeyValue};
 use crate::metadata::Command;
 use crate::metadata::{Feed, Kind};
 use crate::outcome::Error;
-use crate::ring::Placement;
 
 const REGISTERED: &[Registration] =
     &[KEY_VALUE, documents::REGISTRATION, wide::REGISTRATION, tables::REGISTRATION, internal::REGISTRATION];
@@ -29,12 +28,12 @@ struct Registration {
     /// Whether only a metadata command of its own creates its keyspaces, so that `--kind` does not offer it.
     has_own_command: bool,
     /// Rejects a command with invalid settings for this model, before it reaches the metadata log.
-    check_command: fn(&Command, &Placement) -> Result<(), Error>,
+    check_command: fn(&Command) -> Result<(), Error>,
 }
 
 impl Registration {
     const fn new(name: &'static str, new: Constructor) -> Self {
-        Self { name, new, has_own_command: false, check_command: |_, _| Ok(()) }
+        Self { name, new, has_own_command: false, check_command: |_| Ok(()) }
     }
 }
 
@@ -56,7 +55,7 @@ pub(crate) fn model_of(kind: &Kind, named: Option<&str>, history: &[Former]) -> 
 }
 
 /// Lets every model reject a command before it reaches the metadata log.
-pub(crate) fn check_command(command: &Command, placement: &Placement) -> Result<(), Error> {
+pub(crate) fn check_command(command: &Command) -> Result<(), Error> {
     if let Command::CreateKeyspaceOfModel { model, .. } = command
         && !registered_models().any(|known| known == model)
     {
@@ -69,26 +68,24 @@ pub(crate) fn check_command(command: &Command, placement: &Placement) -> Result<
     {
         return Err(Error::invalid_request("invalid retention: expected 1 second to 365 days"));
     }
-    REGISTERED.iter().try_for_each(|model| (model.check_command)(command, placement))
+    REGISTERED.iter().try_for_each(|model| (model.check_command)(command))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::metadata::{INTERNAL_MODEL, Keyspace, TABLE_MODEL};
-    use crate::world::NodeId;
 
     #[test]
     fn models_are_found_by_name_and_those_with_settings_cannot_be_created_without_them() {
         assert!(model_of(&Kind::Document, None, &[]).unwrap().has_indexes());
         assert!(!model_of(&Kind::Kv, None, &[]).unwrap().has_indexes());
         assert!(model_of(&Kind::Kv, Some("of a newer build"), &[]).is_none());
-        let placement = Placement::new(1, &[NodeId(1)], 1, 4).unwrap();
         for model in Kind::NAMES.into_iter().chain([TABLE_MODEL, INTERNAL_MODEL]) {
             assert!(REGISTERED.iter().any(|registered| registered.name == model));
             let create =
                 Command::CreateKeyspaceOfModel { name: "k".into(), keyspace: Keyspace::default(), model: model.into() };
-            assert!(check_command(&create, &placement).is_err(), "{model}");
+            assert!(check_command(&create).is_err(), "{model}");
         }
     }
 }

@@ -11,7 +11,6 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use engine::{Db, Error, Options};
-use stormglass_group::Group;
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{AnyWorld, DiskError, DiskErrorKind};
 

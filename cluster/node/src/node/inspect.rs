@@ -112,11 +112,6 @@ impl<W: ClusterWorld> Node<W> {
         self.context().keyspaces()
     }
 
-    /// Whether the cluster version that this node knows has a feature.
-    pub fn supports(&self, feature: crate::Feature) -> bool {
-        self.context().coordinator().placement().supports(feature)
-    }
-
     /// The time by which values expire: one that the clocks of most nodes have reached.
     pub async fn expiry_time(&self, timeout: std::time::Duration) -> engine::world::WallTime {
         self.parts.expiry_time(timeout).await

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use crate::Feature;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::message::ReplicaRequest;
@@ -35,7 +34,7 @@ impl<'c> Inventories<'c> {
     /// Whether no replica had anything in a range, at some time since [`Self::new`].
     pub(super) async fn is_empty(&mut self, coordinator: &Coordinator, partition: PartitionId) -> bool {
         let placement = coordinator.placement();
-        if !placement.supports(Feature::EmptyRanges) || placement.replica_set_epoch() != self.epoch {
+        if placement.replica_set_epoch() != self.epoch {
             return false;
         }
         let replicas = placement.replicas(partition).iter().copied();

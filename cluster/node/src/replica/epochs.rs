@@ -16,7 +16,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use engine::world::{Clock, Instant, World, probe};
-use stormglass_protocol::Feature;
 use tokio::sync::Notify;
 
 use super::{Refusal, Replica};
@@ -230,7 +229,7 @@ impl Replica {
         // Boxed to keep the future of every request small.
         Box::pin(async move {
             // A sole replica cannot be stale relative to another, but other nodes can tell that it has lost writes.
-            let has_witnesses = self.placement.members().len() > 1 && self.placement.supports(Feature::Witnesses);
+            let has_witnesses = self.placement.members().len() > 1;
             if self.placement.replication() > 1 || has_witnesses {
                 self.epochs.confirmed(self.world.clock(), self.placement.replication() == 1).await?;
             }

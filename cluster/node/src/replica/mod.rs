@@ -51,7 +51,6 @@ use bytes::Bytes;
 use engine::{Batch, Db, Entry, Expected, Sequence};
 use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, WallTime, World, probe};
 
-use crate::Feature;
 use crate::data_model::{DataModel, KeyValue};
 use crate::flow::Flow;
 use crate::metrics::Metrics;
@@ -336,7 +335,7 @@ impl Replica {
 
     /// The mark for a frame to another node.
     pub(crate) fn mark(&self) -> Option<Mark> {
-        self.acknowledged.mark().filter(|_| self.placement.supports(Feature::Witnesses))
+        self.acknowledged.mark()
     }
 
     pub(crate) fn syncs_every_write(&self) -> bool {

@@ -14,8 +14,7 @@ use super::store::blame_contention;
 use super::transactions::intents;
 use super::transactions::intents::Approach;
 use super::updates::{reply, wanted};
-use super::{Read, Replication, Write, forwarding, routing, transactions};
-use crate::Feature;
+use super::{Read, Replication, Write, routing, transactions};
 use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::vote_failures::outlived_by_ballots;
@@ -58,12 +57,7 @@ pub(crate) async fn execute(
     command: RegisterCommand,
 ) -> Outcome<RegisterReply> {
     let started = context.world.clock().now();
-    let outcome = if target.coordinator.placement().supports(Feature::PartitionProposers) {
-        routing::route(context, target, &command, KeyAge::Any).await
-    } else {
-        // The cluster may be upgraded, and the keyspace get a unique index, before this ends.
-        Box::pin(execute_key_by_key(context, target.clone(), command.clone())).await
-    };
+    let outcome = routing::route(context, target, &command, KeyAge::Any).await;
     // A client that has numbered its write chooses another way to repeat it.
     if !matches!(outcome.completed.result, Ok(RegisterReply::NeedsTransaction(_))) || command.id.is_some() {
         return outcome;
@@ -71,23 +65,6 @@ pub(crate) async fn execute(
     context.detach(outcome);
     let deadline = started + target.timeout;
     Outcome::of(Box::pin(transactions::run_one(context, (target.clone(), command), None, deadline)).await)
-}
-
-/// The way of the cluster versions in which partitions have no proposers.
-async fn execute_key_by_key(
-    context: &NodeContext,
-    mut target: Target,
-    command: RegisterCommand,
-) -> Outcome<RegisterReply> {
-    // An older node would convert the value.
-    if let Some(proposer) = forwarding::proposer(&target, &command.key).filter(|_| !command.is_for_scan) {
-        let started = context.world.clock().now();
-        if let Some(completed) = Box::pin(forwarding::forward(context, &target, proposer, &command)).await {
-            return Outcome { completed, follow_up: None };
-        }
-        target.spend(context.world.clock().now().saturating_since(started));
-    }
-    Box::pin(execute_as(context, &target, command, Role::default())).await
 }
 
 /// Runs a command that another node has chosen this one to propose.

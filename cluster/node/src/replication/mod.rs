@@ -10,7 +10,6 @@
 //!
 //! Each protocol is made of the coordinator's steps, and is retried across epochs by `context/epochs.rs`.
 
-mod forwarding;
 mod last_write_wins;
 mod linearizable;
 mod liveness;

@@ -1,4 +1,4 @@
-//! Takes a linearizable request to the proposer of its partition, and to the next one if that fails (from cluster version 4 on).
+//! Takes a linearizable request to the proposer of its partition, and to the next one if that fails.
 //!
 //! ```text
 //!   attempt 0 ─▶ n1 ─▶ no reply, and n1 is not working ──▶ attempt 1 ─▶ n1

@@ -12,7 +12,6 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{Existing, Options, RestoreError, Source, describe_keyspace};
-use crate::Feature;
 use crate::cells::Retention;
 use crate::data_model;
 use crate::documents::{Reshape, Side};
@@ -166,7 +165,6 @@ pub(super) struct Found {
     pub(super) keyspace: Option<Definition>,
     pub(super) has_rows: bool,
     pub(super) record: Option<Record>,
-    pub(super) cluster_version: u32,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -298,23 +296,7 @@ impl Plan {
         } else if let Some(Err(error)) = source.migration.as_ref().map(|open| Reshape::check_new(&open.changes)) {
             notices.push(format!("gets migrated documents, but its migration cannot be reopened: {error}"));
         }
-        let feature = Feature::RestoredSchemaVersions;
-        let closed_version = source.closed_version().filter(|_| feature.is_in(found.cluster_version));
-        if record.creates && closed_version != source.closed_version() {
-            let reason = feature.needs_upgrade();
-            notices
-                .push(format!("starts again at schema version 0; update the writers that state a version ({reason})"));
-        }
-        let is_tracked = !source.unique.is_empty() || source.feed_retention.is_some();
-        if record.creates && is_tracked && !Feature::UniqueIndexes.is_in(found.cluster_version) {
-            return Err(refused(format!(
-                "has a unique index or a change feed: {}",
-                Feature::UniqueIndexes.needs_upgrade()
-            )));
-        }
-        if record.creates && source.feed_max_bytes.is_some() && !Feature::FeedSizeLimits.is_in(found.cluster_version) {
-            return Err(refused(format!("cannot be created: {}", Feature::FeedSizeLimits.needs_upgrade())));
-        }
+        let closed_version = source.closed_version();
         for index in source.unique.iter().filter(|index| record.creates && !source.enforced.contains(index)) {
             notices
                 .push(format!("was still building its unique index `{index}`; that build continues after the restore"));
@@ -370,7 +352,7 @@ impl Plan {
         // Oldest first, because a query by path uses the oldest index.
         let missing = self.source.indexes.iter().filter(|(name, _)| !exists(name));
         if let Some((name, index)) = missing.min_by_key(|(_, index)| index.id) {
-            return Some(Command::CreateIndex { keyspace, name: name.clone(), on: index.on.clone() }.into());
+            return Some(Command::CreateIndex { keyspace, name: name.clone(), on: index.on.definition() });
         }
         if let Some((version, migrations)) = self.closed_version.filter(|_| current.versions.is_none()) {
             return Some(Command::RestoreSchemaVersion { keyspace, version, migrations });

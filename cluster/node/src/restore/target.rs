@@ -84,7 +84,7 @@ impl<'a> Target<'a> {
                 Err(failure) => self.retry.back_off(began, failure).await?,
             }
         };
-        Ok(Found { nodes, partitions, keyspace, has_rows, record, cluster_version: metadata.version() })
+        Ok(Found { nodes, partitions, keyspace, has_rows, record })
     }
 
     async fn has_rows(&mut self, name: &str, kind: &Kind) -> Result<bool, Error> {

@@ -9,13 +9,13 @@ use super::names;
 use crate::access::Need;
 use crate::context::{Call, Handler, NodeContext, Outcome};
 use crate::flow::SLOW_MIN;
+use crate::kinds;
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 use crate::metadata::Answer;
 use crate::metadata::{Command, Request};
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::Error;
 use crate::wire::{ClientRepair, RepairState};
 use crate::workers::WorkerStatus;
-use crate::{Feature, kinds};
 
 pub(super) struct Admin {
     pub(super) context: Arc<NodeContext>,
@@ -27,7 +27,7 @@ impl Handler<Box<Request>> for Admin {
         let mut request = *request;
         let group = &self.context.group;
         if let Request::Change(command) = &request {
-            kinds::check_command(command, &group.placement())?;
+            kinds::check_command(command)?;
         }
         if let Request::Change(Command::DefineTable { name, table, .. }) = &request
             && table.id == 0
@@ -35,9 +35,7 @@ impl Handler<Box<Request>> for Admin {
             Box::pin(names::release((&self.context, group), &call, name)).await?;
         }
         let coordinator = self.context.coordinator();
-        if let Request::Change(Command::AlterFamilies { at_micros: at_micros @ None, .. }) = &mut request
-            && coordinator.placement().supports(Feature::RetentionHistory)
-        {
+        if let Request::Change(Command::AlterFamilies { at_micros: at_micros @ None, .. }) = &mut request {
             *at_micros = Some(coordinator.time_of_most().micros);
         }
         let mut executing = group.execute(request, (call.client.0, call.request), call.timeout);

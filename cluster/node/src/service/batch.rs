@@ -14,11 +14,10 @@ use bytes::Bytes;
 use stormglass_world::{Clock, Instant, Limit, TaskHandle, Tasks, World};
 
 use super::Admission;
-use super::data::{DataService, not_linearizable, require, route};
+use super::data::{DataService, not_linearizable, route};
 use super::follow_up::FollowUps;
 use super::router::dispatch;
 use super::statistics::RequestStatistics;
-use crate::Feature;
 use crate::api::{
     GetBatch, GetItem, GetItemReply, GetReply, Payload, Put, PutBatch, RegisterCommand, RegisterOperation,
     RegisterReply, RegisterRequest, Reply, Request, Rpc, TransactReply, WriteBatch, WriteItem, WriteOptions,
@@ -118,7 +117,6 @@ impl Batches {
         if target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
         }
-        require(&target, Feature::Transactions)?;
         let records = transactions::records(context, deadline).await?;
         key.keep(&records, TransactReply::default(), false).await.map(drop)
     }

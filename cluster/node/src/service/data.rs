@@ -23,6 +23,7 @@ use crate::data_model::Definition;
 use crate::kinds::documents::IndexScan;
 use crate::kinds::tables::StaleReads;
 use crate::kinds::wide::{CellsFound, read_cells};
+use crate::limits;
 use crate::metadata::Conflict;
 use crate::order::Order;
 use crate::outcome::{Error, ErrorCode, Level};
@@ -34,7 +35,6 @@ use crate::versioning::{Expiry, RequestId, Stamp, is_context_of_other_key};
 use crate::wire::{
     CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, Version,
 };
-use crate::{Feature, limits};
 
 /// How far beyond the longest timeout the deadline of a client's request number may lie.
 const DEADLINE_SLACK: Duration = Duration::from_secs(10);
@@ -61,10 +61,6 @@ impl DataService {
             let reason =
                 "a TTL needs a key-value or document keyspace without siblings; cells expire by their family's `age`";
             return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
-        }
-        if !coordinator.placement().supports(Feature::Expiry) {
-            let reason = "a TTL needs a metadata group at cluster version 3; run `stormglass cluster upgrade`";
-            return Err(Error::not_applied(ErrorCode::UpgradeRequired, reason));
         }
         Box::pin(coordinator.refresh_clocks(self.context.world.clock().now() + target.timeout)).await;
         let expires = expiry.stored(coordinator.time_of_most()).map_err(Error::invalid_request)?;
@@ -122,9 +118,6 @@ impl DataService {
         {
             return Err(Error::invalid_request("a change of an item takes no options"));
         }
-        // A node that is about to learn of an upgrade still serves another that has.
-        let feature = command.feature().filter(|_| !call.is_forwarded);
-        feature.or(idempotency.as_ref().map(|_| Feature::Transactions)).map_or(Ok(()), |it| require(&target, it))?;
         command.options = self.settle_options(&target, command.options).await?;
         if command.keyspace_id.is_some_and(|id| id != target.coordinator.placement().keyspace()) {
             let reason = "the keyspace was truncated or created again while the request was under way";
@@ -248,16 +241,12 @@ impl Handler<ReadPage> for DataService {
             let reason = "a scan of keys would show deleted cells of this wide keyspace; use `cell scan`, or /v1/cells";
             return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
         }
-        if is_descending {
-            require(&target, Feature::DescendingScans)?;
-        }
         if keys.is_some() {
-            require(&target, Feature::IndexKeyRanges)?;
             query.as_ref().ok_or_else(|| Error::invalid_request("only an index query can be restricted to keys"))?;
         }
         let plan = |query| {
             let definition = Definition { name: &target.keyspace, catalog: &self.context.keyspaces() };
-            IndexScan::plan(&**target.coordinator.replica().model(), definition, query, target.coordinator.placement())
+            IndexScan::plan(&**target.coordinator.replica().model(), definition, query)
         };
         let index = query.as_deref().map(plan).transpose()?.map(|index| Arc::new(index.among(keys)));
         let by = index.clone().map(|index| index as Arc<dyn ScanOrder>);
@@ -311,11 +300,6 @@ impl Handler<Box<ClientCells>> for DataService {
 
 pub(super) fn route(call: &Call, keyspace: String, level: u32, access: Access) -> Route {
     Route { caller: (call.client.0, call.request), keyspace, keyspace_id: None, level, timeout: call.timeout, access }
-}
-
-pub(super) fn require(target: &Target, feature: Feature) -> Result<(), Error> {
-    let is_supported = target.coordinator.placement().supports(feature);
-    if is_supported { Ok(()) } else { Err(Error::not_applied(ErrorCode::UpgradeRequired, feature.needs_upgrade())) }
 }
 
 /// With one replica, a linearizable read costs no more.

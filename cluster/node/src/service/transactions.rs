@@ -8,19 +8,19 @@ use std::sync::Arc;
 use bytes::Bytes;
 use stormglass_world::{Clock, World};
 
-use super::data::{DataService, require, route};
+use super::data::{DataService, route};
 use crate::access::Need;
 use crate::api::{
     BuildReport, BuildStatus, FeedPage, Payload, ReadFeed, RegisterCommand, RegisterOperation, RegisterRequest,
     TransactReply, TransactRequest, WriteOptions,
 };
 use crate::context::{Access, Call, Handler, NodeContext, Outcome, Target};
+use crate::feed;
 use crate::limits::{self, MAX_TRANSACTION_BYTES, MAX_TRANSACTION_ITEMS};
 use crate::metadata::Conflict;
 use crate::outcome::{Error, ErrorCode, Level};
 use crate::replication::transactions::{self, Idempotency, Plan, not_applied};
 use crate::workers::Builds;
-use crate::{Feature, feed};
 
 pub(super) struct TransactionService {
     pub(super) context: Arc<NodeContext>,
@@ -74,10 +74,6 @@ impl TransactionService {
             let reason = "a transaction needs keyspaces created with `--conflict linearizable`";
             return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
         }
-        require(&target, if is_versioned_read { Feature::TransactionOptions } else { Feature::Transactions })?;
-        if let RegisterOperation::ChangeItem(..) = command.operation {
-            require(&target, Feature::ItemChanges)?;
-        }
         command.options = self.data.settle_options(&target, command.options).await?;
         self.data.statistics.record_access(&target, &command.key, access);
         Ok((target, command))
@@ -111,9 +107,6 @@ impl Handler<TransactRequest> for TransactionService {
             }
             let call = Call { timeout: deadline.saturating_since(clock.now()), ..call.clone() };
             items.push(self.resolve(&call, item).await.map_err(named)?);
-        }
-        if omits_values {
-            items.iter().try_for_each(|(target, _)| require(target, Feature::TransactionOptions))?;
         }
         let plan = Plan { items, idempotency, never_waits, returns_values, omits_values, deadline };
         Ok(Outcome::of(transactions::run(&self.context, &plan).await))

@@ -24,7 +24,6 @@ use stormglass_world::{Clock, Instant, Rng, World, probe};
 
 use self::doubt::Doubt;
 use super::incarnation::Incarnation;
-use crate::Feature;
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
 use crate::metadata::{Answer, Clearance, Member, Started};

@@ -18,7 +18,6 @@ use serde::de::DeserializeOwned;
 use stormglass_group::Group;
 use stormglass_world::{AnyWorld, Clock, Tasks, World, probe};
 
-use crate::Feature;
 use crate::api::ExchangeMarks;
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
@@ -114,7 +113,7 @@ impl MarkExchange {
 
 /// Whether to deliver an election message from `node`.
 pub(crate) fn may_elect_with(context: &NodeContext, group: &Group, node: NodeId) -> bool {
-    let is_asked = group.placement().supports(Feature::Witnesses) && group.view().status.disks.contains_key(&node);
+    let is_asked = group.placement().epoch() > 0 && group.view().status.disks.contains_key(&node);
     !is_asked || context.witness.own().may_elect_with(node, context.world.clock().now())
 }
 
@@ -145,11 +144,7 @@ impl Worker for MarkExchange {
     const KIND: WorkerKind = WorkerKind::MarkExchange;
 
     async fn step(&mut self) -> Next {
-        let placement = self.group.placement();
-        if !placement.supports(Feature::Witnesses) {
-            self.group.knows_epoch(placement.epoch() + 1).await;
-            return Next::Continue;
-        }
+        self.group.knows_epoch(1).await;
         let due = self.due();
         let may_be_early = due.is_empty() && !self.is_early;
         for node in due {

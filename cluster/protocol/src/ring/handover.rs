@@ -13,8 +13,10 @@ use serde::{Deserialize, Serialize};
 use stormglass_world::NodeId;
 
 use super::PartitionId;
-use crate::Feature;
 use crate::replica_set::Backlog;
+
+/// The first cluster version that has this record.
+const FIRST_VERSION: u32 = 3;
 
 /// The current and next replication factor; equal unless it is changing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -89,11 +91,11 @@ pub struct Handover {
 #[doc(hidden)]
 impl Handover {
     pub fn at_version(self, version: u32) -> Self {
-        Self { cluster_version: (version > Feature::Handover.since()).then_some(version), ..self }
+        Self { cluster_version: (version > FIRST_VERSION).then_some(version), ..self }
     }
 
     pub fn cluster_version(&self) -> u32 {
-        self.cluster_version.unwrap_or(Feature::Handover.since())
+        self.cluster_version.unwrap_or(FIRST_VERSION)
     }
 
     /// Records that the epoch after `epoch` concerns at most `keyspace`, and forgets the keyspaces that were removed.

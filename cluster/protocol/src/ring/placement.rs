@@ -24,7 +24,6 @@ use super::handover::{Factor, Handover};
 use super::partitioner::{CustomPartitioner, Partitioner};
 use super::token::{PartitionId, Token};
 use super::zones::{Zones, data_centre, preference_lists};
-use crate::Feature;
 use crate::replica_set::{Disk, NewDisk, must_read_locally};
 
 /// The maximum partition count: the partition id takes two bytes of every engine key.
@@ -330,7 +329,7 @@ impl Placement {
         let now = self.replicas(partition);
         let next = self.next_replicas(partition);
         let near = |set: &[NodeId]| set.iter().filter(|other| self.is_near(**other, node)).count();
-        let shrinks_locally = || self.supports(Feature::Handover) && must_read_locally(near(now), near(next));
+        let shrinks_locally = || self.handover.is_some() && must_read_locally(near(now), near(next));
         next.contains(&node) && (next.len() < now.len() || !now.contains(&node) || shrinks_locally())
     }
 

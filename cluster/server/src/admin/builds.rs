@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde_json::{Value, json};
-use stormglass_node::Feature;
 use stormglass_node::client::BuildProgress;
 use stormglass_node::documents::IndexDefinition;
 use stormglass_node::limits::MAX_UNIQUE_INDEXES;
@@ -46,7 +45,6 @@ pub struct UniqueStatus {
 impl Admin {
     /// Enables a feed, or with `None` disables it. Returns the Raft log index.
     pub async fn set_feed(&mut self, keyspace: &str, retention: Option<Duration>) -> Result<u64, Error> {
-        self.require(Feature::ChangeFeeds).await?;
         let retention_micros = retention.map(|retention| retention.as_micros() as u64);
         self.commit(Command::SetFeed { keyspace: keyspace.to_string(), retention_micros }).await
     }
@@ -65,7 +63,6 @@ impl Admin {
         limit: Option<SizeLimit>,
     ) -> Result<u64, Error> {
         let Some(SizeLimit { max_bytes }) = limit else { return self.enable_feed(keyspace, retention).await };
-        self.require(Feature::FeedSizeLimits).await?;
         self.enable_feed(keyspace, retention).await?;
         self.commit(Command::LimitFeed { keyspace: keyspace.to_string(), max_bytes }).await.map_err(|error| {
             Error::Incomplete(format!("the feed is enabled, but may lack its size limit: {error}; repeat the request"))
@@ -95,7 +92,6 @@ impl Admin {
         if self.keyspace(keyspace).await?.settings.conflict != Conflict::Linearizable {
             return refused("a unique index needs a linearizable keyspace");
         }
-        self.require(Feature::UniqueIndexes).await?;
         let existing = self.record::<Index>(&format!("index/{keyspace}/{name}")).await?;
         let others = self.records::<Uniqueness>(&format!("unique/{keyspace}/")).await?;
         if others.len() >= MAX_UNIQUE_INDEXES && !others.contains_key(name) {

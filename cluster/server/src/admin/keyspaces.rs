@@ -7,7 +7,7 @@ use stormglass_node::Feature;
 use stormglass_node::metadata::{Command, Keyspace, Kind, Plan, WriteOrder};
 use stormglass_node::outcome::ErrorCode;
 
-use super::{Admin, AlterStep, Description, KeyspaceOptions, KindName};
+use super::{Admin, AlterStep, Description, KeyspaceOptions};
 use crate::Error;
 
 impl Admin {
@@ -58,9 +58,6 @@ impl Admin {
     pub async fn create(&mut self, name: &str, options: &KeyspaceOptions) -> Result<u64, Error> {
         let plan: Option<Plan> = self.record("placement").await?;
         let command = options.create(name, plan.map_or(Keyspace::default().replication, |plan| plan.replication))?;
-        if matches!(options.kind, Some(KindName::Registered(_))) {
-            self.require(Feature::NamedModels).await?;
-        }
         self.require_order(options).await?;
         self.release_name(name).await?;
         self.commit(command).await
@@ -76,7 +73,6 @@ impl Admin {
         // Records with a further slash keep the ids of earlier keyspaces, and are no names.
         let dropped = if name.contains('/') { None } else { self.record(&format!("removed/{name}")).await? };
         let Some(id) = dropped else { return Ok(()) };
-        self.require(Feature::Truncation).await?;
         self.wait_for_all_nodes("the name of a dropped keyspace can be used again only while all nodes are up").await?;
         match self.commit(Command::ReleaseName { keyspace: name.to_string(), id }).await {
             // Another request has released it.
@@ -89,7 +85,7 @@ impl Admin {
     pub async fn plan_alter(&mut self, name: &str, options: &KeyspaceOptions) -> Result<Vec<AlterStep>, Error> {
         let before = self.keyspace(name).await?;
         self.require_order(options).await?;
-        options.alter(name, &before, self.supports(Feature::ReplicationChanges).await?)
+        options.alter(name, &before)
     }
 
     /// Whether the replication factor that the change `entry` set is in effect. Fails if it will not take effect by itself.
@@ -118,7 +114,6 @@ impl Admin {
 
     /// Deletes all keys of a keyspace and returns the Raft log index.
     pub async fn truncate(&mut self, name: &str) -> Result<u64, Error> {
-        self.require(Feature::Truncation).await?;
         self.wait_for_all_nodes("nothing was truncated").await?;
         let entry = self.commit(Command::Truncate { keyspace: name.to_string() }).await?;
         let consequence = "the keyspace was truncated, but writes through that node are lost until it has caught up";

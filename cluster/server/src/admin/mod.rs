@@ -80,14 +80,9 @@ impl Admin {
         Ok(self.record("rules").await?.unwrap_or(1))
     }
 
-    /// Whether the cluster version has a feature.
-    pub async fn supports(&mut self, feature: Feature) -> Result<bool, Error> {
-        Ok(feature.is_in(self.cluster_version().await?))
-    }
-
     /// Fails unless the cluster version has a feature.
     pub async fn require(&mut self, feature: Feature) -> Result<(), Error> {
-        self.supports(feature).await?.then_some(()).ok_or_else(|| upgrade_required(feature))
+        if feature.is_in(self.cluster_version().await?) { Ok(()) } else { Err(upgrade_required(feature)) }
     }
 
     /// Connects to every member.

@@ -4,14 +4,13 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_node::Feature;
 use stormglass_node::cells::{Family, Layout};
 use stormglass_node::coordinator::Level;
 use stormglass_node::metadata::{Command, Conflict, Keyspace, Kind, WriteOrder};
 use stormglass_node::node::registered_models;
 use stormglass_node::outcome::ErrorCode;
 
-use super::{Description, upgrade_required};
+use super::Description;
 use crate::Error;
 
 /// A data model that a keyspace can be created with.
@@ -95,7 +94,7 @@ impl KeyspaceOptions {
     }
 
     /// The steps that alter an existing keyspace, in order.
-    pub(super) fn alter(&self, name: &str, before: &Description, can_resize: bool) -> Result<Vec<AlterStep>, Error> {
+    pub(super) fn alter(&self, name: &str, before: &Description) -> Result<Vec<AlterStep>, Error> {
         let wanted = self.over(before.settings.clone());
         let families = self.families()?;
         self.check_fixed(before)?;
@@ -107,18 +106,15 @@ impl KeyspaceOptions {
         }
         let now = before.settings.replication;
         let target = wanted.replication;
-        if target != now && !can_resize {
-            return Err(upgrade_required(Feature::ReplicationChanges));
-        }
         // Levels must fit the factor at all times: lower ones are set before it shrinks, higher ones after it has grown.
         let keyspace = Keyspace { replication: now.max(target), ..wanted };
         let mut commands = vec![Command::AlterKeyspace { name: name.to_string(), keyspace }];
         if !families.is_empty() {
-            commands.push(Command::AlterFamilies { keyspace: name.to_string(), families });
+            commands.push(Command::AlterFamilies { keyspace: name.to_string(), families, at_micros: None });
         }
         let mut steps: Vec<_> = commands.into_iter().map(|command| AlterStep::Commit(Box::new(command))).collect();
         // Setting the present factor cancels a change that is in progress.
-        if self.replication.is_some() && can_resize {
+        if self.replication.is_some() {
             steps.insert(if target > now { 0 } else { steps.len() }, AlterStep::Replicate(target));
         }
         Ok(steps)
@@ -191,7 +187,7 @@ mod tests {
         let steps = |replication, write: &str| {
             let write = Some(write.to_string());
             let options = KeyspaceOptions { replication: Some(replication), write, ..KeyspaceOptions::default() };
-            options.alter("users", &Description::default(), true)
+            options.alter("users", &Description::default())
         };
         assert_matches!(steps(5, "4").unwrap()[..], [AlterStep::Replicate(5), AlterStep::Commit(_)]);
         assert_matches!(steps(1, "one").unwrap()[..], [AlterStep::Commit(_), AlterStep::Replicate(1)]);

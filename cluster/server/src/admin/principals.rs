@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_node::Feature;
 use stormglass_node::access::{Principal, check_principal_name};
 use stormglass_node::metadata::{Command, PRINCIPAL_PREFIX};
 use stormglass_node::outcome::ErrorCode;
@@ -31,7 +30,6 @@ impl Admin {
         change: impl Fn(Option<Principal>) -> Result<Option<Principal>, Error>,
     ) -> Result<(u64, Vec<NodeId>), Error> {
         check_principal_name(name).map_err(Error::Invalid)?;
-        self.require(Feature::Principals).await?;
         // The change may revoke the caller's own credential.
         let roster = Roster::read(&self.client, self.timeout).await?;
         for _ in 0..ATTEMPTS {

@@ -6,7 +6,6 @@ use axum::http::{Method, StatusCode};
 use serde::Deserialize;
 use serde_json::json;
 use serde_json::value::RawValue;
-use stormglass_node::Feature;
 use stormglass_node::access::Need;
 use stormglass_node::documents::{IndexDefinition, Reshape};
 use stormglass_node::metadata::{Command, KeyspaceSchema, MigrationStep};
@@ -152,9 +151,6 @@ async fn create_index(served: Shared, input: Input) -> Reply {
         IndexPaths::Several(paths) => paths,
     };
     let on = IndexDefinition::new(&paths, range, each).map_err(Problem::bad_request)?;
-    if on.is_compound() {
-        input.admin(&served).require(Feature::CompoundIndexes).await?;
-    }
     let mut admin = input.admin(&served);
     let entry = match unique {
         true => admin.create_unique_index(&input.keyspace, &name, on).await,

@@ -129,7 +129,7 @@ async fn patch(served: Shared, input: Input) -> Reply {
             let item = Item::patch(&input.keyspace, key.clone(), patch.clone());
             let (version, item) = Box::pin(write_once(&served, &input, item, &preconditions)).await?;
             let mut fields = written(&key, version, None, item.warnings);
-            fields.insert("cost".to_string(), patch_cost_json(&patch, &item.value.unwrap_or_default(), 0));
+            fields.insert("cost".to_string(), patch_cost_json(&patch, &item.value.unwrap_or_default()));
             return Ok(([(ETAG, etag(version))], json(fields)).into_response());
         }
         _ => {
@@ -142,9 +142,9 @@ async fn patch(served: Shared, input: Input) -> Reply {
             write_as_read(&client, &key, &input, |current| preconditions.matches(current), attempt).await?
         }
     };
-    let (Updated { version, value, warnings, retries, .. }, report) = applied(patched, &input)?;
+    let (Updated { version, value, warnings, .. }, report) = applied(patched, &input)?;
     let mut fields = written(&key, version, report, warnings);
-    fields.insert("cost".to_string(), patch_cost_json(&patch, &value, retries));
+    fields.insert("cost".to_string(), patch_cost_json(&patch, &value));
     Ok(([(ETAG, etag(version))], json(fields)).into_response())
 }
 

@@ -12,7 +12,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
-use crate::scenario::Scenario;
 use crate::world::Simulator;
 
 /// Observations of the group.
@@ -41,7 +40,7 @@ impl Watch {
 }
 
 /// Starts sampling.
-pub(super) fn watch(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> Watch {
+pub(super) fn watch(simulator: &Simulator, cluster: &Cluster) -> Watch {
     let watch = Watch::default();
     let zero = simulator.now_micros();
     let (own, world, nodes) = (watch.clone(), simulator.clone(), cluster.clone());

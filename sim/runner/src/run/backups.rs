@@ -27,7 +27,7 @@ pub(super) use self::restore::{Restored, restore};
 pub(super) use self::verdict::judge;
 use super::machine::{Machine, address};
 use super::membership::Membership;
-use super::nodes::{Cluster, LOOK_MICROS};
+use super::nodes::Cluster;
 use super::operators;
 use super::setup::{config, settings};
 use crate::scenario::{Check, DataModel, Metric, Scenario};
@@ -136,7 +136,7 @@ fn start_foreign_node(simulator: &Simulator, cluster: &Cluster, plan: &Scenario)
     let node = NodeId(plan.cluster.node_count + 2);
     let config = NodeConfig { nodes: [(node, address(node, 0))].into(), replication: 1, ..config(plan, node) };
     let machine = simulator.node(node, settings(plan, node));
-    Machine::new(machine, config, Membership::Bootstrap(BTreeMap::new()), cluster.gc_grace).start();
+    Machine::new(machine, config, Membership::of_plain_founders(), cluster.gc_grace).start();
     node
 }
 

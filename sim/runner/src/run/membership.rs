@@ -27,6 +27,11 @@ impl Membership {
         Self::Bootstrap { zones: scenario.zones.clone(), version }
     }
 
+    /// That of the founders of a cluster without zones, at the latest version.
+    pub(crate) fn of_plain_founders() -> Self {
+        Self::Bootstrap { zones: BTreeMap::new(), version: CLUSTER_VERSION }
+    }
+
     /// Opens a node in the process of `world`.
     pub(crate) async fn start(self, world: NodeWorld, config: NodeConfig) -> Result<Node<NodeWorld>, StartError> {
         match self {

@@ -433,7 +433,7 @@ async fn observe(
     let metering = load::begin(&simulator, &cluster, &plan);
     branch.iter().for_each(|branch| simulator.branch_at(zero + branch.at_micros, &branch.label()));
     let stores = ledger::StoreWatch::begin(&simulator, &plan, zero);
-    let watch = agreement::watch(&simulator, &cluster, &plan);
+    let watch = agreement::watch(&simulator, &cluster);
     let memory = memory::watch(&simulator, &cluster, &plan);
     let scheduled = plan.schedule(&simulator.rng(FAULTS));
     let operators = operators::begin(&simulator, &cluster, &plan, zero);

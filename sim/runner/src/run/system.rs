@@ -3,7 +3,6 @@
 //! Nodes start, and operations are performed, by the same code as in a scenario. Scenarios add what only this database has: clients on
 //! the network, consistency levels, operators and the durability ledger.
 
-use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -44,7 +43,7 @@ impl System for Stormglass {
 
     async fn start(&self, host: Host) -> Result<Self::Node, Error> {
         let config = config(&plan(host.nodes().len()), host.id());
-        let node = Membership::Bootstrap(BTreeMap::new()).start(host.world().clone(), config).await?;
+        let node = Membership::of_plain_founders().start(host.world().clone(), config).await?;
         let serving = node.clone();
         drop(host.spawn(async move { serving.serve().await }));
         Ok((host, node))

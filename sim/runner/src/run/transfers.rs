@@ -164,7 +164,7 @@ fn unfinished(cluster: &Cluster) -> Vec<String> {
             Some(format!("{node} was not readmitted with its new disk by entry {}", applied.unwrap_or(0)))
         }
         // A disk that was away starts with its old placement, in which it has nothing to do.
-        (None, Some(group)) if !is_serving_disk(cluster, *node, group.view().status.disk) => {
+        (None, group) if !is_serving_disk(cluster, *node, group.view().status.disk) => {
             Some(format!("the rebuild of {node} has not begun"))
         }
         _ => None,

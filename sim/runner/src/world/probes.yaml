@@ -131,7 +131,7 @@
 "disk check: the group confirms the disk": 7025
 "feed: a backlog delays a write": 25
 "feed: a cursor has expired": 231
-"feed: a full head becomes a segment": 85
+"feed: a full head becomes a segment": "only the head of a feed from cluster version 4 has changes, as in `sim/tests/old_disks.rs`"
 "feed: a full outbox delays a write": 103
 "feed: a reader relies on another's read of a head": 316
 "feed: a reader waits for an unpublished change": 118
@@ -148,10 +148,8 @@
 "flush: a table cannot be written": 1934
 "flush: durably deleted ranges are left out": 237
 "flush: the manifest names the new tables": 9410
-"forwarding: a failed request is proposed locally": 24
 "forwarding: a request goes to the next proposer": 1341
 "forwarding: a request is sent again": 761
-"forwarding: the proposer does not answer": 33
 "healing: a block whose reads differ is kept": 12
 "healing: a lost row is rebuilt": 575
 "healing: a new epoch is requested as a fence": 792

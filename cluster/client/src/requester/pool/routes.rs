@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_metadata::{Conflict, Metadata, partitioner_of};
-use stormglass_protocol::Feature;
 use stormglass_protocol::ring::{Placement, has_partitioner};
 use stormglass_world::NodeId;
 
@@ -50,7 +49,7 @@ impl Routes {
         let mut placements: BTreeMap<String, Placement> = named.collect();
         let is_linearizable =
             |name: &&str| catalog.get(name).is_some_and(|keyspace| keyspace.conflict == Conflict::Linearizable);
-        let names = catalog.names().filter(|_| placement.supports(Feature::ClientRequestNumbers));
+        let names = catalog.names();
         let numbered = names.filter(is_linearizable).map(str::to_string).collect();
         placements.insert(String::new(), placement);
         Self { placements, numbered, nodes: if nodes.is_empty() { seeds.to_vec() } else { nodes } }

@@ -12,7 +12,6 @@ use bytes::Bytes;
 use stormglass_group::Group;
 use stormglass_world::{Clock, World};
 
-use crate::Feature;
 use crate::context::NodeContext;
 use crate::coordinator::{Listed, ScanOrder};
 use crate::data_model::{DataModel, Definition};
@@ -22,7 +21,6 @@ use crate::message::{IndexRange, KeyRange};
 use crate::metadata::Index;
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::IndexWork;
-use crate::ring::Placement;
 use crate::wire::{IndexQuery, IndexState, QueryCost};
 use crate::worker::{Next, Worker, report_failure};
 
@@ -38,8 +36,6 @@ pub(crate) struct IndexScan {
     name: String,
     index: Index,
     query: Query,
-    /// Whether all nodes can order a range by whole values.
-    in_value_order: bool,
     keys: Option<KeyRange>,
 }
 
@@ -50,7 +46,6 @@ impl IndexScan {
         model: &dyn DataModel,
         Definition { name: keyspace, catalog }: Definition<'_>,
         query: &IndexQuery,
-        placement: &Placement,
     ) -> Result<Self, Error> {
         let known = catalog.indexes(keyspace);
         let by_name = known.iter().find(|(name, _)| *name == query.on);
@@ -71,8 +66,7 @@ impl IndexScan {
             return Err(Error::invalid(ErrorCode::IndexNotFound, reason));
         };
         let query = model.query(index.on.definition(), query)?;
-        let in_value_order = placement.supports(Feature::IndexValueOrder);
-        Ok(Self { name, index, query: query.in_value_order(in_value_order), in_value_order, keys: None })
+        Ok(Self { name, index, query: query.in_value_order(true), keys: None })
     }
 
     /// Restricts it to the rows with these keys.
@@ -105,7 +99,7 @@ impl ScanOrder for IndexScan {
 
     fn range(&self) -> IndexRange {
         let keys = self.keys.clone();
-        IndexRange { id: self.index.id, bounds: self.query.bounds(), in_value_order: self.in_value_order, keys }
+        IndexRange { id: self.index.id, bounds: self.query.bounds(), in_value_order: true, keys }
     }
 
     fn keys(&self) -> Option<&KeyRange> {

@@ -19,7 +19,6 @@ pub(crate) use self::backfill::{Backfill, Migrations};
 pub(crate) use self::indexes::{IndexBuilder, IndexScan, index_status};
 pub(crate) use self::versions::SchemaVersions;
 use super::Registration;
-use crate::Feature;
 use crate::data_model::{DataModel, Definition, Stated};
 use crate::documents::{DocumentError, Modification, Reshape, Schema, check};
 use crate::metadata::Command;
@@ -28,10 +27,8 @@ use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
 use crate::versioning::Tagged;
 
-pub(super) const REGISTRATION: Registration = Registration {
-    check_command: |command, placement| check_command(command, placement.supports(Feature::SchemaVersions)),
-    ..Registration::new(Kind::DOCUMENT, |_, _| Arc::new(Documents::default()))
-};
+pub(super) const REGISTRATION: Registration =
+    Registration { check_command, ..Registration::new(Kind::DOCUMENT, |_, _| Arc::new(Documents::default())) };
 
 /// The data model of one document keyspace.
 #[derive(Default)]
@@ -140,18 +137,13 @@ impl DataModel for Documents {
 }
 
 /// Rejects an invalid schema, index or migration step before it reaches the metadata log.
-fn check_command(command: &Command, stores_versions: bool) -> Result<(), Error> {
+fn check_command(command: &Command) -> Result<(), Error> {
     match command {
         Command::SetSchema { schema: Some(schema), .. } => {
             Schema::new(&schema.text).map(drop).map_err(Error::invalid_request)
         }
         Command::Migrate { step: MigrationStep::Begin { changes }, .. } => {
-            Reshape::check_new(changes).map_err(Error::invalid_request)?;
-            Reshape::check_unversioned(changes).or_else(|error| {
-                let reason = format!("{error}, which needs cluster version 3; run `stormglass cluster upgrade`");
-                let failure = Error::not_applied(ErrorCode::UpgradeRequired, reason);
-                if stores_versions { Ok(()) } else { Err(failure) }
-            })
+            Reshape::check_new(changes).map_err(Error::invalid_request)
         }
         Command::CreateIndex { on, .. } => on.check_new().map_err(Error::invalid_request),
         _ => Ok(()),
@@ -164,14 +156,12 @@ mod tests {
 
     #[test]
     fn a_node_validates_migration_steps_from_any_client() {
-        let begin = |paths: &[&str], stores_versions| {
+        let begin = |paths: &[&str]| {
             let changes = paths.iter().map(|at| Reshape::Wrap { at: at.to_string() }).collect();
             let step = MigrationStep::Begin { changes };
-            check_command(&Command::Migrate { keyspace: "users".to_string(), step }, stores_versions)
+            check_command(&Command::Migrate { keyspace: "users".to_string(), step })
         };
-        assert_eq!(begin(&["a", "b"], false), Ok(()));
-        assert_eq!(begin(&["a", "a.b"], false).unwrap_err().code, ErrorCode::UpgradeRequired);
-        assert_eq!(begin(&["a", "a.b"], true), Ok(()));
-        assert!(begin(&[&"/a".repeat(30_000)], true).unwrap_err().message.contains("at most 127"));
+        assert_eq!(begin(&["a", "a.b"]), Ok(()));
+        assert!(begin(&[&"/a".repeat(30_000)]).unwrap_err().message.contains("at most 127"));
     }
 }

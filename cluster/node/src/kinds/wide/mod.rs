@@ -13,7 +13,6 @@ use bytes::Bytes;
 pub(crate) use self::read::{CellsFound, read_cells, read_local};
 pub(crate) use self::reclaim::CellReclaimer;
 use super::Registration;
-use crate::Feature;
 use crate::cells::{Deleted, Layout, NotACell, Retention, Scopes, Selection, row_of};
 use crate::data_model::DataModel;
 use crate::limits::MAX_SCAN_ROWS;
@@ -62,7 +61,7 @@ impl DataModel for Retention {
         let selection = Some(Selection { from, until, limit: MAX_SCAN_ROWS as u32, ..Selection::default() });
         let partition = Some(u32::from(placement.partition_of(key).0));
         let read = ReplicaCells { selection, partition, now_micros: 0, whole: true };
-        ReplicaRequest::Cells(Box::new(CellsRequest { read, omits_values: placement.supports(Feature::CellKeys) }))
+        ReplicaRequest::Cells(Box::new(CellsRequest { read, omits_values: true }))
     }
 
     fn hot_key(&self, key: &Bytes) -> Bytes {

@@ -18,7 +18,6 @@ use bytes::Bytes;
 use stormglass_world::{AnyClusterWorld, Clock, Instant, Limit, World, probe};
 
 use super::merge::{Answers, Behind, Merged, merge, stops};
-use crate::Feature;
 use crate::cells::{Layout, Picked, Picker, Resume, Retention, Scopes, Selection};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Through, Tried, wanted};
@@ -235,7 +234,7 @@ impl CellReader<'_> {
         terms: Terms,
         newer_epoch: &mut Option<u64>,
     ) -> Result<(), Error> {
-        let terms = Terms { omits_values: self.placement.supports(Feature::CellKeys), ..terms };
+        let terms = Terms { omits_values: true, ..terms };
         let unconfirmed = Terms { confirms: false, ..terms };
         if self.evicted(found, column.clone(), layout, unconfirmed, newer_epoch).await?.is_empty() {
             return Ok(());
@@ -455,12 +454,12 @@ impl CellReader<'_> {
             let forwards = Section { partition: section.partition, selection: forwards, next: None };
             let found = self.forwards_on(forwards, layout, terms, newer_epoch).await?;
             add_costs(&mut costs, found.costs);
-            let may_split = rows.len() == 1 && self.placement.supports(Feature::ReversePaging);
+            let may_split = rows.len() == 1;
             if found.next.is_some()
                 || (may_split && self.world.buggify().fires_one_in(2, "a reverse page ends within a row"))
             {
                 if step == 1 {
-                    return Ok(CellsFound { cells, next: Some(self.resume_within(&start)?), costs });
+                    return Ok(CellsFound { cells, next: Some(resume_within(&start)), costs });
                 }
                 step = (step / 4).max(1);
                 continue;
@@ -484,18 +483,11 @@ impl CellReader<'_> {
         let next = (has_more || rows_read < rows.len()).then(|| Resume { key: reached, ..Resume::default() });
         Ok(CellsFound { cells, next, costs })
     }
+}
 
-    /// The token that makes a reverse read page through a row. A coordinator of an older build would misread it.
-    fn resume_within(&self, row: &[u8]) -> Result<Resume, Error> {
-        if !self.placement.supports(Feature::ReversePaging) {
-            let reason = format!(
-                "row {} exceeds one page of a reverse read; read the row alone, or run `stormglass cluster upgrade`",
-                crate::cells::row_of(row).escape_ascii()
-            );
-            return Err(Error::invalid(ErrorCode::RowTooLarge, reason));
-        }
-        Ok(Resume { key: [row, &[0]].concat().into(), ..Resume::default() })
-    }
+/// The token that makes a reverse read page through a row.
+fn resume_within(row: &[u8]) -> Resume {
+    Resume { key: [row, &[0]].concat().into(), ..Resume::default() }
 }
 
 /// Reads a selection from the local replica only, as keys and stored rows.

@@ -163,7 +163,7 @@ impl Replica {
                     batch = batch.require(row_key, Expected::At(entry.sequence));
                 }
                 for (entry, summary) in entries {
-                    batch = batch.put([&prefix, &entry[..]].concat(), self.stored_summary(&summary));
+                    batch = batch.put([&prefix, &entry[..]].concat(), &summary);
                 }
             }
             let number = u32::from(partition.0);

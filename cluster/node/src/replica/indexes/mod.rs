@@ -28,7 +28,6 @@ use engine::{Batch, Entry, Expected, Snapshot};
 use serde::{Deserialize, Serialize};
 
 use super::{Refusal, Replica, engine_key, keys_of, system_key};
-use crate::Feature;
 use crate::documents::{IndexDefinition, ValueFormat};
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
@@ -138,11 +137,6 @@ impl Replica {
         Catalogue::of(self.db.get_at(&key, snapshot).await, key)
     }
 
-    /// Summaries are stored from cluster version 3 on. An older build would leave one unchanged when it rewrites the row.
-    fn stored_summary<'s>(&self, summary: &'s [u8]) -> &'s [u8] {
-        if self.placement.supports(Feature::IndexValueOrder) { summary } else { &[] }
-    }
-
     /// Adds the index changes to a batch that replaces the row `held` with `new`.
     pub(super) async fn with_entries(
         &self,
@@ -183,7 +177,7 @@ impl Replica {
             let entries: BTreeSet<&Bytes> = before.keys().chain(now.keys()).collect();
             for entry in entries.into_iter().filter(|entry| before.get(*entry) != now.get(*entry)) {
                 let at = [&prefix, &entry[..]].concat();
-                let summary = now.get(entry).map(|summary| self.stored_summary(summary));
+                let summary = now.get(entry).map(|summary| &summary[..]);
                 (changed, bytes) = (changed + 1, bytes + at.len() + summary.map_or(0, <[u8]>::len));
                 batch = match summary {
                     Some(summary) => batch.put(at, summary),

@@ -14,7 +14,6 @@ use super::cleanup::Leftovers;
 use super::intents::conflict;
 use super::record::Record;
 use super::{AT_ONCE, Plan, claims, not_applied};
-use crate::Feature;
 use crate::api::{
     ChangeCounts, ItemReply, KeyOf, Phase, RegisterCommand, RegisterReply, Staged, Staging, TransactReply,
 };
@@ -138,10 +137,6 @@ impl Attempt<'_> {
         Ok(self.commit(pending).await?.then_some(reply))
     }
 
-    fn supports(&self, feature: Feature) -> bool {
-        self.records.target.coordinator.placement().supports(feature)
-    }
-
     /// Another node can abort it through its record, and then write its keys.
     async fn still_holds_keys(&self, pending: Stamp) -> Result<bool, Error> {
         let record = self.records.get(internal_keys::record(self.running.id)).await.map_err(not_applied)?;
@@ -151,7 +146,7 @@ impl Attempt<'_> {
     fn count_changes(&self, staged: &[Staged]) -> ChangeCounts {
         let mut counts = ChangeCounts::new();
         for (item, (target, _)) in staged.iter().zip(&self.plan.items) {
-            if item.is_change && self.supports(Feature::ChangeCounts) {
+            if item.is_change {
                 *counts.entry(target.coordinator.placement().keyspace()).or_default() += 1;
             }
         }
@@ -173,7 +168,7 @@ impl Attempt<'_> {
         let (plan, mut all) = (self.plan, Vec::new());
         let (mut bytes_left, mut bytes_written) = (MAX_TRANSACTION_BYTES, 0);
         let Plan { returns_values, omits_values, .. } = *plan;
-        let holds_failure = plan.items.len() > 1 && self.supports(Feature::HeldFailures);
+        let holds_failure = plan.items.len() > 1;
         let options = Staging { returns_values, omits_values, holds_failure, ..Staging::default() };
         for items in plan.items.chunks(AT_ONCE) {
             let stores =

@@ -9,7 +9,6 @@ use std::time::Duration;
 use stormglass_world::{Clock, Instant, World, probe};
 
 use super::DiskCheck;
-use crate::Feature;
 use crate::metadata::GroupStatus;
 use crate::startup::file_copy;
 use crate::witness::{can_clear_copy, keepers};
@@ -43,7 +42,6 @@ impl DiskCheck {
         let answered = keepers.iter().filter(|node| own.has_answered(**node)).count();
         copy.cluster != status.cluster
             || own.runs.is_first()
-            || !self.group.placement().supports(Feature::Witnesses)
             || can_clear_copy(status.voters.len(), keepers.len(), answered)
     }
 

@@ -7,7 +7,6 @@ use std::time::Duration;
 use stormglass_world::{Clock, World};
 
 use super::{DiskCheck, REQUEST_TIMEOUT};
-use crate::Feature;
 use crate::coordinator::majority;
 use crate::metadata::{Answer, Clearance, GroupStatus, Member, Started};
 use crate::metadata::{Command, Request};
@@ -39,21 +38,18 @@ impl DiskCheck {
 
     /// Whether the disk may serve as the placement says. One that has lost rows is first marked for a rebuild.
     pub(super) async fn check_rows(&mut self, disk: u64) -> bool {
-        let mut silent = Vec::new();
-        if self.group.placement().supports(Feature::Witnesses) {
-            let status = self.group.view().status.clone();
-            silent = self.silent_witnesses(&status).await;
-            if self.context.witness.is_contradicted() {
-                return self.may_vote() && self.rebuild_in_place(disk, "was rolled back; it lacks").await;
-            }
-            if status.voters.iter().filter(|voter| !silent.contains(voter)).count() < majority(status.voters.len())
-                || !self.has_witnesses_of_copy(&status)
-            {
-                return false;
-            }
-            if self.is_copy_in_doubt(&status) {
-                return self.rebuild_in_place(disk, "was copied from a node that had not shut down; it may lack").await;
-            }
+        let status = self.group.view().status.clone();
+        let silent = self.silent_witnesses(&status).await;
+        if self.context.witness.is_contradicted() {
+            return self.may_vote() && self.rebuild_in_place(disk, "was rolled back; it lacks").await;
+        }
+        if status.voters.iter().filter(|voter| !silent.contains(voter)).count() < majority(status.voters.len())
+            || !self.has_witnesses_of_copy(&status)
+        {
+            return false;
+        }
+        if self.is_copy_in_doubt(&status) {
+            return self.rebuild_in_place(disk, "was copied from a node that had not shut down; it may lack").await;
         }
         if self.context.witness.own().runs.trim() {
             publish_run(&self.context).await;
@@ -94,7 +90,7 @@ impl DiskCheck {
 
     /// Whether this process may act as the member. An outdated copy at another address than the recorded one may not.
     pub(super) async fn may_take_address(&mut self) -> bool {
-        let Some(moved) = self.group.moved().filter(|_| self.group.placement().supports(Feature::Witnesses)) else {
+        let Some(moved) = self.group.moved() else {
             return true;
         };
         if self.clearance == Clearance::Pending && self.group.is_held_back() {

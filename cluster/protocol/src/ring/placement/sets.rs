@@ -74,9 +74,9 @@ impl Placement {
         self.handover().map_or(self.epoch, |handover| handover.last_change_of(self.epoch, keyspace))
     }
 
-    /// Whether the cluster had a feature in this placement's epoch. Static membership has none from cluster version 3 on.
+    /// Whether the cluster had a feature in this placement's epoch.
     pub fn supports(&self, feature: Feature) -> bool {
-        feature.is_in(self.handover().map_or(Feature::ResultCodes.since(), Handover::cluster_version))
+        self.handover().is_some_and(|handover| feature.is_in(handover.cluster_version()))
     }
 
     /// Nodes that may hold the only copy of a write, with the partitions that they must still hand over, in any keyspace.

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use crate::run::membership::Membership;
 use bytes::Bytes;
 use cluster::backup::{self, Manifest};
 use cluster::config::NodeConfig;
@@ -61,7 +62,7 @@ pub(in crate::run) async fn restore(
     let wants_latest = observed.models.has_closed_migration;
     let is_drawn = !keeper.aims_at_transactions && keeper.simulator.rng("backup at rest").chance(1, 3);
     if rests && (wants_latest || is_drawn) {
-        drop(keeper.back_up().await);
+        drop(keeper.back_up_without(&[]).await);
     }
     if rests
         && keeper.keep_undamaged(&observed.injected)
@@ -122,7 +123,7 @@ impl Keeper {
                 None => PathBuf::from("/empty"),
             };
             let config = NodeConfig { data, ..config(&self.plan, node) };
-            let membership = crate::run::upgrades::membership(&self.plan);
+            let membership = Membership::of_founders(&self.plan);
             let machine = self.cluster.member(node).machine.clone();
             let restored = Machine::new(machine, config, membership, self.cluster.gc_grace);
             // The backup may record other addresses.

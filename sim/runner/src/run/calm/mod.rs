@@ -8,7 +8,6 @@ mod drills;
 
 use std::sync::Arc;
 
-use cluster::Feature;
 use cluster::node::Node;
 use cluster::world::NodeId;
 use reports::facts::ExpectationFact;

@@ -7,13 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use cluster::Feature;
 use cluster::client::requester::Requester;
 use cluster::client::{Start, Watch};
 use cluster::coordinator::Level;
 use cluster::documents::IndexDefinition;
 use cluster::metadata::Command;
-use cluster::metadata::{Conflict, Feed, Keyspace, Kind, Metadata};
+use cluster::metadata::{Conflict, Feed, Keyspace, Kind};
 use cluster::outcome::{ErrorCode, Reported};
 
 use super::{Drill, SECOND, Step, TIMEOUT};
@@ -40,7 +39,7 @@ impl FeedCopy {
 }
 
 impl Drill<'_> {
-    pub(super) async fn create_constraints(&mut self, metadata: &Metadata) -> Step<FeedCopy> {
+    pub(super) async fn create_constraints(&mut self) -> Step<FeedCopy> {
         if self.rng.chance(3, 4) {
             let name = || KEYSPACE.to_string();
             let replication = one_of(&mut self.rng, &[1, 1, 2, 3]);

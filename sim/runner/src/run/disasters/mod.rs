@@ -19,7 +19,6 @@ mod writes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use cluster::Feature;
 use cluster::client::requester::Requester;
 use cluster::metadata::{Answer, GroupStatus, Metadata};
 use cluster::metadata::{Command, Request};
@@ -150,7 +149,7 @@ impl Drill<'_> {
         let metadata = self.metadata().await?;
         self.lineage.push(metadata.cluster());
         self.replace_keyspaces(&metadata).await?;
-        let mut copy = self.create_constraints(&metadata).await?;
+        let mut copy = self.create_constraints().await?;
         for _ in 0..self.rng.within(1..4) {
             if self.nodes.len() < 3 {
                 break;

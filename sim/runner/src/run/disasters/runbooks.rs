@@ -1,7 +1,6 @@
 //! Follows `cluster/docs/runbooks.md` until the cluster is whole: "Lost quorum of voters", "Lost disk" and "Dead node".
 //! Like an operator, it looks at the cluster, does what is due, and looks again.
 
-use cluster::Feature;
 use cluster::metadata::{Answer, Balance, Metadata};
 use cluster::metadata::{Command, RejoinMode, Request};
 use cluster::world::NodeId;

@@ -1,7 +1,6 @@
 //! The driver: draws the next request from the grammar, sends it, and has its reply compared.
 //! Requests for keys also come in short concurrent bursts. Everything else is sequential.
 
-use cluster::Feature;
 use cluster::metadata::Command;
 use engine::world::TaskHandle as _;
 use stormglass_api::Kind;

@@ -9,7 +9,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use cluster::Feature;
 use cluster::metadata::Command;
 use cluster::metadata::Feed;
 use engine::world::Rng;

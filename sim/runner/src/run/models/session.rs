@@ -7,7 +7,6 @@ use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::Feature;
 use cluster::metadata::{Answer, Keyspaces};
 use cluster::metadata::{Command, Request};
 use cluster::world::{ClientId, NodeId};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use cluster::client::requester::Requester;
 use cluster::coordinator::Level;
-use cluster::documents::{IndexOn, Reshape};
+use cluster::documents::{IndexDefinition, Reshape};
 use cluster::metadata::{Command, KeyspaceSchema, MigrationStep, Request};
 use cluster::outcome::ErrorCode;
 use cluster::world::{ClientId, NodeId};
@@ -154,12 +154,12 @@ pub(super) async fn compare(
 }
 
 fn create(name: &str, path: &str, range: bool) -> Command {
-    let on = IndexOn { path: path.to_string(), range, each: false };
+    let on = IndexDefinition::new(&[path], range, false).expect("the path is valid");
     Command::CreateIndex { keyspace: KEYSPACE.to_string(), name: name.to_string(), on }
 }
 
 fn index_by_item() -> Command {
-    let on = IndexOn { path: "items".to_string(), range: true, each: true };
+    let on = IndexDefinition::new(&["items"], true, true).expect("the path is valid");
     Command::CreateIndex { keyspace: KEYSPACE.to_string(), name: BY_ITEM.to_string(), on }
 }
 
