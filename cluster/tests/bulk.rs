@@ -11,10 +11,9 @@ use cluster::cells::{Address, Rows, Selection};
 use cluster::client::requester::Requester;
 use cluster::client::{BatchPut, Row, Search};
 use cluster::limits::{MAX_BATCH_ITEMS, MAX_VALUE_BYTES};
-use cluster::outcome::{Error, ErrorCode, Level};
-use cluster::wire::{self, Body, ClientReply, Version};
+use cluster::outcome::{ErrorCode, Level};
+use cluster::world::ClientId;
 use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
-use cluster::world::{ClientId, Network, NodeId};
 use engine::world::real::RealWorld;
 use engine::world::{Rng, World};
 use serde_json::{Value, json};
@@ -260,31 +259,4 @@ fn an_export_resumes_after_its_disk_was_full(cluster: &Cluster) {
     assert_eq!(cluster.json("export many.json --keyspace wide --resume --format csv", 2)[0]["code"], "invalid_state");
     assert_eq!(cluster.run("export many.json --keyspace wide --resume", 0).err, "");
     assert!(cluster.read("many.json") == whole.as_bytes());
-}
-
-#[tokio::test]
-async fn a_node_that_predates_batches_gets_single_requests() {
-    let settings = TcpSettings::new(0, RealWorld::new().rng("reconnect"));
-    let old = TcpNetwork::listen(NodeId(1), ([127, 0, 0, 1], 0).into(), BTreeMap::new(), settings).await.unwrap();
-    let address = old.listening().unwrap().to_string();
-    tokio::spawn(async move {
-        loop {
-            let (client, frame) = old.recv().await;
-            let message = wire::decode(frame).unwrap();
-            let reply = match message.body {
-                Body::ClientPut(_) => ClientReply { version: Some(Version { time: 7, node: 1 }), ..Default::default() },
-                Body::ClientGet(get) => ClientReply { value: Some(get.key), ..Default::default() },
-                _ => ClientReply {
-                    failure: Some(Error::invalid_request("unknown variant").to_wire()),
-                    ..Default::default()
-                },
-            };
-            old.send(client, wire::encode(message.request, 0, Body::ClientReply(reply)));
-        }
-    });
-    let mut client = connect(&address, "").await;
-    let written = client.put_batch(&[BatchPut::new("", "1"), BatchPut::new("a", "1")], None, TIMEOUT).await.unwrap();
-    assert!(written[0].is_err() && written[1].as_ref().unwrap().version.time == 7);
-    let read = client.read_batch(&["a".into(), "b".into()], None, TIMEOUT).await.unwrap();
-    assert_eq!(read.into_iter().flat_map(|read| read.unwrap().values).collect::<Vec<_>>(), ["a", "b"]);
 }

@@ -7,19 +7,22 @@ use std::time::Duration;
 use bytes::Bytes;
 use cluster::client::requester::Requester;
 use cluster::coordinator::{FailureKind, Level};
-use cluster::wire::{self, Body, Version};
+use cluster::wire::{self, Version};
 use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use engine::world::World;
 use engine::world::real::RealWorld;
+use stormglass_api::{Put, Request};
+use stormglass_protocol::message::{Header, Message, ReplicaReply, ReplicaRequest, Return};
 
 use crate::support::{ClusterFiles, stormglass};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-fn put(token: Option<Version>, level: u32, timeout_micros: u64) -> Body {
+fn put(token: Option<Version>, level: u32, timeout_micros: u64) -> Message {
     let (key, value) = (Bytes::from_static(b"k"), Bytes::from_static(b"v"));
-    Body::ClientPut(wire::ClientPut { key, value, level, timeout_micros, token, ..Default::default() })
+    let message = wire::ClientPut { key, value, level, timeout_micros, token, ..Default::default() };
+    Message::Request(Request::from(Put { message, options: Default::default() }).encode(timeout_micros))
 }
 
 async fn dial(address: &str) -> (RealClusterWorld, NodeId) {
@@ -49,20 +52,24 @@ async fn messages_with_odd_fields_are_refused_for_certain_and_the_node_goes_on_s
         put(Some(Version { time: 1, node: 70_000 }), 0, 0),
         put(None, 300, 0),
         put(None, 2, u64::MAX),
-        Body::ClientGet(wire::ClientGet::default()),
-        Body::ClientScan(wire::ClientScan { from, until, ..Default::default() }),
-        Body::ReplicaPut(wire::ReplicaPut { key: Bytes::from_static(b"k"), row: Bytes::new(), origin: 7 }),
-        Body::ReplicaReply(wire::ReplicaReply::default()),
-        Body::ClientReply(wire::ClientReply::default()),
+        Message::Request(Request::from(wire::ClientGet::default()).encode(0)),
+        Message::Request(Request::from(wire::ClientScan { from, until, ..Default::default() }).encode(0)),
+        Message::Replica(ReplicaRequest::Put(wire::ReplicaPut { key: "k".into(), row: Bytes::new(), origin: 7 })),
+        Message::ReplicaReply(ReplicaReply::default()),
+        Message::Reply(Return::default()),
     ];
-    for (request, body) in (10..).zip(odd) {
-        send(wire::encode(request, 0, body.clone()));
-        let (_, frame) = tokio::time::timeout(TIMEOUT, world.network().recv()).await.unwrap();
-        let message = wire::decode(frame).unwrap();
-        let Body::ClientReply(reply) = message.body else { panic!("{body:?} was answered by {:?}", message.body) };
-        let failure = reply.failure.unwrap_or_else(|| panic!("{body:?} was accepted"));
-        assert!(failure.certainly_not_applied && message.request == request, "{body:?}: {failure:?}");
+    let receive = async || tokio::time::timeout(TIMEOUT, world.network().recv()).await.unwrap().1;
+    for (request, message) in (10..).zip(odd) {
+        send(message.clone().encode(Header::new(request, (0, 0))));
+        let (header, reply) = Message::decode(receive().await).unwrap();
+        let Message::Reply(reply) = reply else { panic!("{message:?} was answered by {reply:?}") };
+        let error = reply.into_result().expect_err(&format!("{message:?} was accepted"));
+        assert!(!error.is_unknown() && header.request == request, "{message:?}: {error:?}");
     }
+
+    // A get of 0.1.4.
+    send(Bytes::from_static(b"\x08\x06\x11\x63\0\0\0\0\0\0\0\x52\x03\x0a\x01k"));
+    assert!(String::from_utf8_lossy(&receive().await).contains("rebuild it with 0.1.5 or later"));
 
     // None of this has moved the node's clock or taken its slots.
     let mut client = Requester::new(world, node);

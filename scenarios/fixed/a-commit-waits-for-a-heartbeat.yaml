@@ -60,7 +60,6 @@ buggify_sites:
   - "streaming lanes per source"
   - "tables that a compaction output overlaps"
   - "the blocks of a table are small"
-  - "the protocol version of clients"
   - "tombstones before a scan skips them"
   - "tombstones in a page of cells"
   - "transactions cleaned up after their replies"

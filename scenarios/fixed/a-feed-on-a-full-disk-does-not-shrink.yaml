@@ -43,7 +43,6 @@ buggify_sites:
   - "the cache forgets everything"
   - "the log goes on in a new segment early"
   - "the metadata's log is cut early, and its states often compared"
-  - "the protocol version of clients"
   - "tombstones in a page of cells"
   - "transactions cleaned up after their replies"
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, chores: false }

@@ -60,7 +60,6 @@ buggify_sites:
   - "streaming lanes per source"
   - "tables opened concurrently"
   - "the metadata's log is cut early, and its states often compared"
-  - "the protocol version of clients"
   - "tombstones in a page of cells"
   - "transactions cleaned up after their replies"
   - "versions skipped before a seek"

@@ -73,7 +73,6 @@ buggify_sites:
   - "streaming lanes per source"
   - "the cache forgets everything"
   - "the metadata's log is cut early, and its states often compared"
-  - "the protocol version of clients"
   - "tombstones before a scan skips them"
   - "transactions cleaned up after their replies"
   - "what was recovered is flushed at once"

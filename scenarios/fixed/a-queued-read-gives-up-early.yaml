@@ -37,7 +37,6 @@ buggify_sites:
   - "ranges in a page of an inventory"
   - "rows in a batch of a restore"
   - "the blocks of a table are small"
-  - "the protocol version of clients"
   - "transactions cleaned up after their replies"
   - "what was recovered is flushed at once"
 models: [cells, transactions]

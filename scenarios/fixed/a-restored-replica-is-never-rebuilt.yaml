@@ -39,7 +39,6 @@ buggify_sites:
   - "rows in a page of a build"
   - "streaming lanes per source"
   - "the metadata's log is cut early, and its states often compared"
-  - "the protocol version of clients"
   - "what was recovered is flushed at once"
 keyspaces: [{ kind: lww, replication: 3 }]
 models: [documents]

@@ -64,7 +64,6 @@ buggify_sites:
   - "segments of a feed removed at once"
   - "tables opened concurrently"
   - "the cache forgets everything"
-  - "the protocol version of clients"
   - "tombstones before a scan skips them"
   - "tombstones in a page of cells"
   - "transactions cleaned up after their replies"

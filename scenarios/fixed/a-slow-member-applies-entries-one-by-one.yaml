@@ -37,7 +37,6 @@ buggify_sites:
   - "seconds between sweeps of all agendas"
   - "tables opened concurrently"
   - "the cache forgets everything"
-  - "the protocol version of clients"
 keyspaces: [{ kind: wide, replication: 3 }, { kind: siblings, replication: 1 }, { kind: linearizable, replication: 3 }]
 models: [documents]
 operator: { backups: true, foreign_node: false, accepts_loss: false, reopens: true }

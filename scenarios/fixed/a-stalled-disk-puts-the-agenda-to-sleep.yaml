@@ -27,7 +27,6 @@ buggify_sites:
   - "rows in a page of a build"
   - "tables opened concurrently"
   - "tables that a compaction output overlaps"
-  - "the protocol version of clients"
   - "versions skipped before a seek"
 keyspaces: [{ kind: lww, replication: 1 }, { kind: lww, replication: 1 }]
 models: [keys, documents, cells, transactions]

@@ -40,7 +40,6 @@ buggify_sites:
   - "segments of a feed removed at once"
   - "tables opened concurrently"
   - "the metadata's log is cut early, and its states often compared"
-  - "the protocol version of clients"
   - "tombstones before a scan skips them"
   - "what was recovered is flushed at once"
   - "writes wait to share a frame"

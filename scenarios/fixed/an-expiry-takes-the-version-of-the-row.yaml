@@ -72,7 +72,6 @@ buggify_sites:
   - "rows in a batch of a restore"
   - "rows of a scan read again concurrently"
   - "the metadata's log is cut early, and its states often compared"
-  - "the protocol version of clients"
   - "transactions cleaned up after their replies"
   - "versions skipped before a seek"
   - "what was recovered is flushed at once"

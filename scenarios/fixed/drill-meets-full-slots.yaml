@@ -40,7 +40,6 @@ buggify_sites:
   - "rows in a batch of a restore"
   - "rows in a page of a build"
   - "tables opened concurrently"
-  - "the protocol version of clients"
   - "versions skipped before a seek"
 models: [cells]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, chores: false }

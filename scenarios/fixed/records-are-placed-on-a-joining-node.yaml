@@ -70,7 +70,6 @@ buggify_sites:
   - "tables opened concurrently"
   - "tables that a compaction output overlaps"
   - "the cache forgets everything"
-  - "the protocol version of clients"
   - "transactions cleaned up after their replies"
 models: [counters]
 operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true, chores: false }

@@ -39,7 +39,6 @@ buggify_sites:
   - "rows in a page of a build"
   - "segments of a feed removed at once"
   - "the metadata's log is cut early, and its states often compared"
-  - "the protocol version of clients"
   - "tombstones in a page of cells"
   - "versions skipped before a seek"
 models: [keys]

@@ -74,7 +74,6 @@ buggify_sites:
   - "tables that a compaction output overlaps"
   - "the blocks of a table are small"
   - "the metadata's log is cut early, and its states often compared"
-  - "the protocol version of clients"
   - "tombstones in a page of cells"
   - "versions skipped before a seek"
   - "what was recovered is flushed at once"

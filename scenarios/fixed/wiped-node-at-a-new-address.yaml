@@ -74,7 +74,6 @@ buggify_sites:
   - "tables opened concurrently"
   - "the blocks of a table are small"
   - "the metadata's log is cut early, and its states often compared"
-  - "the protocol version of clients"
   - "transactions cleaned up after their replies"
   - "writes wait to share a frame"
 models: [transactions]

@@ -1,4 +1,4 @@
-//! Says which request a frame holds, whatever its encoding, for the simulator's faults and diagrams.
+//! Says which request a frame holds, for the simulator's faults and diagrams.
 //!
 //! The match is exhaustive, so a new request does not compile until it has a name.
 

@@ -149,8 +149,8 @@ fn of_requests(vitals: &Vitals, operations: &[OperationCount], responses: &Respo
         ),
         counter(
             "requests_released_encoding",
-            "Requests in the encoding of 0.1.4 and earlier releases, which only older clients keep sending.",
-            one(vitals.requests_released_encoding as f64),
+            "Requests that were refused because their client is older than 0.1.5.",
+            one(vitals.requests_of_outdated_clients as f64),
         ),
         counter(
             "http_responses",

@@ -3,9 +3,8 @@
 
 use bytes::Bytes;
 use cluster::cells::Resume;
-use cluster::wire;
-use stormglass_api::{Encoding, Kind, Reply, Request};
-use stormglass_protocol::message::{Call, EncodedReply, EncodedRequest, Message, Return};
+use stormglass_api::{Kind, Reply, Request};
+use stormglass_protocol::message::{Call, Message, Return};
 
 use super::inputs::Inputs;
 
@@ -41,20 +40,20 @@ pub(crate) fn messages(inputs: &mut Inputs) {
     let (tag, mut content) = (8 + inputs.below(56), Vec::new());
     for _ in 0..inputs.below(12) {
         let longer = [&content[..], &field(inputs, 2)].concat();
-        if wire::decode(nested(tag, &longer).into()).is_ok() || inputs.one_in(30) {
+        if Message::decode(nested(tag, &longer).into()).is_ok() || inputs.one_in(30) {
             content = longer;
         }
     }
     let frame = nested(tag, &content);
     let frame = Bytes::from(if inputs.one_in(3) { inputs.mutated(frame) } else { inputs.shown(frame) });
     let _ = Resume::of_bytes(&content);
-    if let Ok((_, Message::Request(request))) = Message::decode(frame.clone()) {
-        check_request(request);
+    let Ok((header, message)) = Message::decode(frame) else { return };
+    if let Message::Request(request) = &message {
+        check_request(request.clone());
     }
-    let Ok(message) = wire::decode(frame) else { return };
-    let again = wire::encode_in(message.cluster, message.request, message.epoch, message.body.clone());
-    let decoded = wire::decode(again.clone()).unwrap();
-    assert_eq!(wire::encode_in(decoded.cluster, decoded.request, decoded.epoch, decoded.body), again);
+    let again = message.encode(header);
+    let (header, message) = Message::decode(again.clone()).unwrap();
+    assert_eq!(message.encode(header), again);
 }
 
 /// Starting points for the payloads that are JSON.
@@ -82,20 +81,20 @@ fn payload(inputs: &mut Inputs, is_valid: impl Fn(Bytes) -> bool) -> Bytes {
 }
 
 /// Whatever decodes has a typed form that survives another round.
-fn check_request(encoded: EncodedRequest) {
-    let typed = |encoded| Request::decode(encoded).map(|(request, micros)| request.encode(Encoding::Typed, micros));
+fn check_request(encoded: Call) {
+    let typed = |encoded| Request::decode(encoded).map(|(request, micros)| request.encode(micros));
     let Ok(first) = typed(encoded) else { return };
     assert_eq!(typed(first.clone()), Ok(first));
 }
 
 pub(crate) fn typed_payloads(inputs: &mut Inputs) {
     let tag = inputs.below(Kind::ALL.len() + 2) as u32;
-    let request = |payload| EncodedRequest::Typed(Call { tag, timeout_micros: 1, payload });
+    let request = |payload| Call { tag, timeout_micros: 1, payload };
     check_request(request(payload(inputs, |bytes| Request::decode(request(bytes)).is_ok())));
 
     let kind = inputs.pick(Kind::ALL);
-    let decode = |encoded| Reply::decode(kind, Encoding::Typed, encoded);
-    let reply = |payload| decode(EncodedReply::Typed(Return::new(Ok(payload), None)));
-    let first = Reply::encode(reply(payload(inputs, |bytes| reply(bytes).result.is_ok())), Encoding::Typed);
-    assert_eq!(Reply::encode(decode(first.clone()), Encoding::Typed), first);
+    let decode = |encoded| Reply::decode(kind, encoded);
+    let reply = |payload| decode(Return::new(Ok(payload), None));
+    let first = Reply::encode(reply(payload(inputs, |bytes| reply(bytes).result.is_ok())));
+    assert_eq!(Reply::encode(decode(first.clone())), first);
 }

@@ -7,12 +7,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::config::TlsFiles;
-use cluster::outcome::{Error, ErrorCode};
-use cluster::wire::{self, Body};
+use cluster::outcome::ErrorCode;
+use cluster::wire;
 use cluster::world::real::{Ending, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, Network, NodeId, Peer};
 use engine::world::Rng;
 use serde_json::json;
+use stormglass_api::{self as api, Request};
+use stormglass_protocol::message::{Call, Header, Message, ReplicaRequest};
 use stormglass_server::security::{BearerToken, ClientSecurity};
 use stormglass_server::tls::{Role, Tls};
 
@@ -21,56 +23,57 @@ use crate::support::{PATIENCE, lacks};
 
 const ANYONE: &str = "orwbamc";
 
-fn encoded(request: impl Into<Bytes>) -> Body {
-    Body::ClientMetadata(wire::ClientMetadata { request: request.into(), timeout_micros: 0 })
+fn typed(request: impl Into<Request>) -> Message {
+    Message::Request(request.into().encode(0))
+}
+
+/// The request with this tag and payload.
+fn raw(tag: u32, payload: impl Into<Bytes>) -> Message {
+    Message::Request(Call { tag, timeout_micros: 0, payload: payload.into() })
 }
 
 /// Each request, with the roles that may make it.
-pub(super) fn requests() -> Vec<(&'static str, Body)> {
-    let (key, keyspace) = (|| Bytes::from_static(b"k"), || "kv".to_string());
-    let json = |request: serde_json::Value| encoded(request.to_string());
-    let change = |command| json(json!({ "change": command }));
-    let extension =
-        |command: serde_json::Value| change(json!({ "set": { "name": "/command", "value": command.to_string() } }));
-    let read = |prefix: &str| json(json!({ "read": { "prefix": prefix } }));
-    let register = |operation: &[u8]| encoded([b"\0register\x0a\x02kv\x1a\x01k", operation].concat());
-    let write = |condition| wire::ClientChange { key: key(), keyspace: keyspace(), condition, ..Default::default() };
-    let table = |table: &str| wire::ClientStatus {
-        table: table.into(),
-        key: key(),
-        keyspace: keyspace(),
-        ..Default::default()
+pub(super) fn requests() -> Vec<(&'static str, Message)> {
+    let key = || Bytes::from_static(b"k");
+    let keyspace = || "kv".to_string();
+    let metadata = |request: serde_json::Value| raw(18, request.to_string());
+    let change = |command| metadata(json!({ "change": command }));
+    let read = |prefix: &str| metadata(json!({ "read": { "prefix": prefix, "after": "", "stale": false } }));
+    let register = |operation: &[u8]| raw(1, [b"\x0a\x02kv\x1a\x01k", operation].concat());
+    let write = |condition| {
+        typed(Box::new(wire::ClientChange { key: key(), keyspace: keyspace(), condition, ..Default::default() }))
     };
+    let table = |table: &str| typed(api::SystemTable { table: table.into(), key: key(), keyspace: keyspace() });
+    let put = wire::ClientPut { key: key(), keyspace: keyspace(), ..Default::default() };
     vec![
-        ("rbac", Body::ClientGet(wire::ClientGet { key: key(), keyspace: keyspace(), ..Default::default() })),
-        ("c", Body::ClientGet(wire::ClientGet { key: key(), ..Default::default() })),
-        ("rbac", Body::ClientScan(wire::ClientScan { keyspace: keyspace(), limit: 1, ..Default::default() })),
-        ("rbac", Body::ClientCells(Box::new(wire::ClientCells { keyspace: "wide".into(), ..Default::default() }))),
-        ("wbac", Body::ClientPut(wire::ClientPut { key: key(), keyspace: keyspace(), ..Default::default() })),
-        ("wbac", encoded(&b"\0put\x0a\x07\x0a\x01k\x32\x02kv"[..])),
-        ("wbac", Body::ClientDelete(wire::ClientDelete { key: key(), keyspace: keyspace(), ..Default::default() })),
-        ("wbac", Body::ClientChange(Box::new(write(None)))),
-        ("bac", Body::ClientChange(Box::new(write(Some(wire::ChangeCondition::default()))))),
+        ("rbac", typed(wire::ClientGet { key: key(), keyspace: keyspace(), ..Default::default() })),
+        ("c", typed(wire::ClientGet { key: key(), ..Default::default() })),
+        ("rbac", typed(wire::ClientScan { keyspace: keyspace(), limit: 1, ..Default::default() })),
+        ("rbac", typed(Box::new(wire::ClientCells { keyspace: "wide".into(), ..Default::default() }))),
+        ("wbac", typed(api::Put { message: put, options: Default::default() })),
+        ("wbac", typed(wire::ClientDelete { key: key(), keyspace: keyspace(), ..Default::default() })),
+        ("wbac", write(None)),
+        ("bac", write(Some(wire::ChangeCondition::default()))),
         // A read, a put, a conditional put and an increment.
         ("rbac", register(b"\x38\x01")),
         ("wbac", register(b"\x42\x011")),
         ("bac", register(b"\x22\x00\x42\x011")),
         ("bac", register(b"\x60\x02")),
-        ("rbac", json(json!({ "batch_get": [], "keyspace": "kv", "level": 0 }))),
-        ("wbac", json(json!({ "batch_put": [], "keyspace": "kv", "level": 0 }))),
-        ("rwbamc", Body::ClientStatus(wire::ClientStatus { indexes_of: "docs".into(), ..Default::default() })),
-        ("rwbamc", json(json!({ "migration_report": "docs" }))),
-        ("mc", Body::ClientStatus(wire::ClientStatus::default())),
-        ("mc", Body::ClientStatus(table("levels"))),
-        ("rbac", Body::ClientStatus(table("explain"))),
-        ("mc", Body::ClientHot(wire::ClientHot {})),
-        ("mc", Body::ClientRepair(wire::ClientRepair { begin: false })),
-        ("c", Body::ClientRepair(wire::ClientRepair { begin: true })),
-        ("mc", Body::ClientBackup(wire::ClientBackup { number: 0 })),
-        ("c", Body::ClientBackup(wire::ClientBackup { number: 1 })),
-        ("c", json(json!({ "backup_commit": { "id": 1 } }))),
-        ("c", json(json!({ "maintenance": "scrub", "id": 1 }))),
-        (ANYONE, json(json!("status"))),
+        ("rbac", typed(api::GetBatch { items: Vec::new(), keyspace: keyspace(), level: 0 })),
+        ("wbac", typed(api::PutBatch { items: Vec::new(), schema_version: None, keyspace: keyspace(), level: 0 })),
+        ("rwbamc", typed(api::IndexStatus { keyspace: "docs".into() })),
+        ("rwbamc", raw(21, json!({ "migration_report": "docs" }).to_string())),
+        ("mc", typed(api::NodeStatus::default())),
+        ("mc", table("levels")),
+        ("rbac", table("explain")),
+        ("mc", typed(wire::ClientHot {})),
+        ("mc", typed(wire::ClientRepair { begin: false })),
+        ("c", typed(wire::ClientRepair { begin: true })),
+        ("mc", typed(wire::ClientBackup { number: 0 })),
+        ("c", typed(wire::ClientBackup { number: 1 })),
+        ("c", raw(26, json!({ "backup_commit": { "id": 1 } }).to_string())),
+        ("c", raw(27, json!({ "maintenance": "scrub", "id": 1 }).to_string())),
+        (ANYONE, metadata(json!("status"))),
         (ANYONE, read("member/")),
         (ANYONE, read("keyspace/")),
         ("rwbamc", read("schema/docs")),
@@ -78,15 +81,15 @@ pub(super) fn requests() -> Vec<(&'static str, Body)> {
         ("c", read("setting/")),
         ("c", read("change/")),
         ("c", read("")),
-        ("c", json(json!({ "transfer": { "to": "n2" } }))),
-        ("c", json(json!({ "found": { "cluster": 1, "members": {}, "replication": 1, "partitions": 1 } }))),
+        ("c", metadata(json!({ "transfer": { "to": "n2" } }))),
+        ("c", metadata(json!({ "rejoin": { "cluster": 1, "mode": "refuse" } }))),
         ("c", change(json!({ "set": { "name": "s", "value": "v" } }))),
         ("c", change(json!({ "drain_node": { "node": "n1" } }))),
         ("ac", change(json!({ "drop_keyspace": { "name": "scratch" } }))),
-        ("ac", extension(json!({ "truncate": { "keyspace": "kv" } }))),
-        ("c", extension(json!({ "set_replication": { "keyspace": "", "replication": 1 } }))),
-        ("c", extension(json!({ "set_principal": { "name": "z", "principal": {}, "index": 0 } }))),
-        ("c", json(json!("recover"))),
+        ("ac", change(json!({ "truncate": { "keyspace": "kv" } }))),
+        ("c", change(json!({ "set_replication": { "keyspace": "", "replication": 1 } }))),
+        ("c", change(json!({ "set_principal": { "name": "z", "principal": {}, "index": 0 } }))),
+        ("c", metadata(json!("recover"))),
     ]
 }
 
@@ -106,11 +109,11 @@ pub(super) async fn connect(secured: &Secured, certs: &str, token: Option<&str>)
     network.dial(&secured.address).await.map(|_| network)
 }
 
-pub(super) async fn code(network: &TcpNetwork, number: u64, body: &Body) -> Option<ErrorCode> {
-    network.send(Peer::Node(NodeId(1)), wire::encode(number, 0, body.clone()));
+pub(super) async fn code(network: &TcpNetwork, number: u64, body: &Message) -> Option<ErrorCode> {
+    network.send(Peer::Node(NodeId(1)), body.clone().encode(Header::new(number, (0, 0))));
     let (_, frame) = tokio::time::timeout(PATIENCE, network.recv()).await.unwrap();
-    let Body::ClientReply(reply) = wire::decode(frame).unwrap().body else { panic!("not a reply") };
-    reply.failure.map(|failure| Error::from_wire(failure).code)
+    let (_, Message::Reply(reply)) = Message::decode(frame).unwrap() else { panic!("not a reply") };
+    reply.into_result().err().map(|error| error.code)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -191,7 +194,9 @@ async fn no_request_is_possible_without_a_valid_credential_and_no_client_is_a_no
             "n{node} {certs}"
         );
     }
-    let (root, of_replica) =
-        (connect(&secured, "certs/root", None).await.unwrap(), Body::ReplicaGet(Default::default()));
+    let (root, of_replica) = (
+        connect(&secured, "certs/root", None).await.unwrap(),
+        Message::Replica(ReplicaRequest::Get(Default::default())),
+    );
     assert_eq!(code(&root, 1, &of_replica).await, Some(ErrorCode::InvalidRequest));
 }

@@ -1,4 +1,4 @@
-//! Sends every type of request and reply through a frame, in both encodings, and compares what arrives with what was sent.
+//! Sends every type of request and reply through a frame, and compares what arrives with what was sent.
 //! The match of examples is exhaustive, so a new request does not compile without one.
 
 use std::num::NonZeroU64;
@@ -10,7 +10,7 @@ use stormglass_metadata::{self as metadata, Answer, Command};
 use stormglass_model::limits::MAX_BATCH_ITEMS;
 use stormglass_model::versioning::{Expiry, Stamp};
 use stormglass_protocol::message::{Header, Message};
-use stormglass_protocol::outcome::{Cause, Level};
+use stormglass_protocol::outcome::{Cause, ErrorCode, Level};
 use stormglass_protocol::wire;
 use stormglass_world::NodeId;
 
@@ -18,7 +18,6 @@ use super::*;
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest, MaintenanceTask};
 use crate::requests::*;
 
-const ENCODINGS: [Encoding; 2] = [Encoding::Typed, Encoding::Released];
 const VERSION: Stamp = Stamp { time: 5, node: NodeId(2) };
 
 fn pair<R: Rpc>(request: R, reply: R::Reply) -> (Request, Reply) {
@@ -134,28 +133,24 @@ fn through_a_frame(message: Message) -> Message {
 }
 
 #[test]
-fn every_request_and_reply_survives_both_encodings() {
-    let mut released = 0;
-    for (kind, preferred) in Kind::ALL.iter().flat_map(|kind| ENCODINGS.map(|encoding| (*kind, encoding))) {
+fn every_request_and_reply_survives_a_frame() {
+    for kind in Kind::ALL.iter().copied() {
         let (request, reply) = example(kind);
         let sent = format!("{request:?}");
-        let Message::Request(encoded) = through_a_frame(Message::Request(request.encode(preferred, 9))) else {
+        let Message::Request(encoded) = through_a_frame(Message::Request(request.encode(9))) else {
             panic!("{kind:?} does not arrive as a request");
         };
-        let encoding = Encoding::of(&encoded);
-        released += usize::from(encoding == Encoding::Released);
-        assert_eq!(format!("{:?}", Request::decode(encoded).unwrap().0), sent, "{encoding:?}");
+        assert_eq!(format!("{:?}", Request::decode(encoded).unwrap().0), sent);
 
         for result in [Ok(reply), Err(Error::unknown(ErrorCode::Timeout, "why").with_cause(Cause::Contention))] {
             let reply = Reported::new(result, Some(ConsistencyReport::new(NodeId(1), Level::Quorum, 1, &[NodeId(1)])));
             let sent = format!("{reply:?}");
-            let Message::Reply(encoded) = through_a_frame(Message::Reply(Reply::encode(reply, encoding))) else {
+            let Message::Reply(encoded) = through_a_frame(Message::Reply(Reply::encode(reply))) else {
                 panic!("the reply to {kind:?} does not arrive as a reply");
             };
-            assert_eq!(format!("{:?}", Reply::decode(kind, encoding, encoded)), sent, "{encoding:?}");
+            assert_eq!(format!("{:?}", Reply::decode(kind, encoded)), sent);
         }
     }
-    assert_eq!(released, 19, "the requests that have a released encoding");
 }
 
 #[test]
@@ -188,4 +183,31 @@ fn a_typed_batch_keeps_one_item_more_than_the_limit() {
 fn a_batch_of_puts_cannot_carry_a_condition() {
     let item = WriteItem { value: Some("v".into()), condition: Some(Default::default()), ..Default::default() };
     assert!(PutBatch::from_bytes(WriteBatch { items: vec![item], ..Default::default() }.into_bytes()).is_none());
+}
+
+#[test]
+fn a_request_keeps_its_payload_and_each_reply_of_a_register_survives() {
+    let golden = Call { tag: 1, timeout_micros: 9, payload: "\x0a\x01s\x1a\x01k\x38\x01".into() };
+    let command = RegisterCommand::new("k".into(), RegisterOperation::Read);
+    let request = Request::from(Box::new(RegisterRequest { keyspace: "s".to_string(), level: 0, command }));
+    assert_eq!(request.encode(9), golden);
+
+    let value = Some(Bytes::from("v"));
+    let expires = NonZeroU64::new(4);
+    for reply in [
+        RegisterReply::Applied(WriteReply { version: VERSION, warnings: vec!["w".to_string()] }, value.clone()),
+        RegisterReply::Current(GetReply { value, version: Some(VERSION), siblings: None, revision: 3, expires }),
+        RegisterReply::Current(GetReply::default()),
+        RegisterReply::Inapplicable(stormglass_model::documents::DocumentError::TooLarge("why".to_string())),
+    ] {
+        let reply = Reported::new(Ok(Reply::Register(reply)), None);
+        let sent = format!("{reply:?}");
+        assert_eq!(format!("{:?}", Reply::decode(Kind::Register, Reply::encode(reply))), sent);
+    }
+}
+
+#[test]
+fn a_request_that_the_node_does_not_know_needs_an_upgrade() {
+    let code = |tag| Request::decode(Call { tag, timeout_micros: 0, payload: "\u{7f}".into() }).unwrap_err().code;
+    assert_eq!([code(u32::MAX), code(1)], [ErrorCode::UpgradeRequired, ErrorCode::InvalidRequest]);
 }

@@ -4,7 +4,7 @@
 //!   Checkpoint ─▶ all nodes fix rows and metadata in one epoch ─▶ Copy ─▶ all have their part ─▶ Commit
 //! ```
 //!
-//! Requests are idempotent: the client repeats one to poll. A node that predates them refuses at once, as a bad request.
+//! Requests are idempotent: the client repeats one to poll.
 
 use std::collections::BTreeMap;
 

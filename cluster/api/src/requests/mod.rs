@@ -65,7 +65,7 @@ pub trait Rpc: Into<Request> + Send {
     fn from_reply(reply: Reply) -> Result<Self::Reply, Error>;
 }
 
-// Tags are never reused. Builds of cluster version 4 know those up to 9.
+// Tags are never reused.
 table::table! {
     Register: Box<RegisterRequest> => RegisterReply, tag 1;
     ExchangeMarks: ExchangeMarks => MarksSeen, tag 2;

@@ -1,10 +1,9 @@
-//! One request type for every operation on a linearizable key. Clients use it for what the released messages cannot express, and nodes
+//! One request type for every operation on a linearizable key. Clients use it for what the simpler requests cannot express, and nodes
 //! to forward a request to its proposer. `register_codec.rs` encodes it.
 
 use bytes::Bytes;
 use stormglass_model::documents::{DocumentError, Modification};
 use stormglass_model::versioning::{Holder, RequestId, Stamp, StoredChange, TransactionId};
-use stormglass_protocol::Feature;
 
 use super::{Condition, Current, GetReply, Requirement, Staged, WriteOptions, WriteReply};
 
@@ -74,7 +73,7 @@ pub struct RegisterCommand {
     pub options: WriteOptions,
     /// The revision in which an older client read the document that it has patched. The condition fails in any other.
     pub revision: Option<u64>,
-    /// Set by the coordinator of a write or by its client, from cluster version 4 on.
+    /// Set by the coordinator of a write or by its client.
     pub id: Option<RequestId>,
     /// The id that the keyspace had for the write's coordinator. After a truncation its name has another, without the receipts.
     pub keyspace_id: Option<u32>,

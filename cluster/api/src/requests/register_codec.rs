@@ -1,5 +1,5 @@
 //! The encoding of a [`RegisterRequest`] and of its reply.
-//! Builds before cluster version 4 ignore the fields from 15 on, so a request that has one has no released encoding.
+//! Tags are never reused.
 
 use std::num::NonZeroU64;
 

@@ -1,5 +1,5 @@
 //! A batch whose items may also delete, have a condition, or keep a TTL.
-//! A batch of plain puts is sent as a `PutBatch`, which older nodes know.
+//! A batch of plain puts is sent as a `PutBatch`.
 
 use bytes::Bytes;
 use stormglass_model::versioning::EncodedExpiry;

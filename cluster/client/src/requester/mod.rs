@@ -32,7 +32,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{self as api, Encoding, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
+use stormglass_api::{self as api, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
 use stormglass_metadata::{self as metadata, Answer, Keyspace};
 use stormglass_model::limits;
 use stormglass_model::versioning::{Expiry, Stamp};
@@ -362,8 +362,8 @@ impl Requester {
                 } else if let Some(node) = &self.local {
                     node.execute(request, timeout_micros).await
                 } else {
-                    let request = request.encode(Encoding::Typed, timeout_micros);
-                    self.direct.execute(&self.world, self.node, kind, &request).await
+                    let request = request.encode(timeout_micros);
+                    self.direct.execute(&self.world, self.node, kind, request).await
                 }
             });
             tokio::select! {
@@ -385,6 +385,3 @@ impl Requester {
 fn micros(timeout: Duration) -> u64 {
     u64::try_from(timeout.as_micros()).unwrap_or(u64::MAX).max(1)
 }
-
-#[cfg(test)]
-mod encoding_tests;

@@ -33,7 +33,7 @@ use crate::flow::Flow;
 use crate::interceptor::Interceptor;
 use crate::key_locks::KeyLocks;
 use crate::limits::MAX_TIMEOUT_MICROS;
-use crate::message::{EncodedReply, SenderState};
+use crate::message::{Return, SenderState};
 use crate::metadata::Keyspaces;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
@@ -54,7 +54,7 @@ pub(crate) struct NodeContext {
     pub(crate) access: access::Access,
     pub(crate) witness: Witness,
     /// The requests that this node has sent to the services of others.
-    pub(crate) forwarded: Exchanges<EncodedReply>,
+    pub(crate) forwarded: Exchanges<Return>,
     pub(crate) transactions: Arc<Transactions>,
     /// For transactions of one item, by keyspace id and key.
     pub(crate) item_locks: KeyLocks<(u32, Bytes)>,

@@ -8,17 +8,16 @@ use std::time::Duration;
 
 use stormglass_world::{Clock, Delivery, Lane, World};
 
-use crate::api::{Encoding, Kind, Reply, Request, Rpc};
+use crate::api::{Kind, Reply, Request, Rpc};
 use crate::context::NodeContext;
-use crate::message::{EncodedReply, Header, Message};
+use crate::message::{Header, Message, Return};
 use crate::outcome::Reported;
 use crate::rpc::Exchange;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// A request that another node has not answered yet.
 pub(crate) struct Sent<R> {
-    exchange: Exchange<EncodedReply>,
-    encoding: Encoding,
+    exchange: Exchange<Return>,
     request: PhantomData<fn() -> R>,
 }
 
@@ -28,9 +27,7 @@ impl<R: Rpc> Sent<R> {
     }
 
     pub(crate) fn poll_reply(&mut self, context: &mut Context<'_>) -> Poll<Reported<R::Reply>> {
-        self.exchange
-            .poll_reply(context)
-            .map(|(_, reply)| Reply::decode(R::KIND, self.encoding, reply).and_then(R::from_reply))
+        self.exchange.poll_reply(context).map(|(_, reply)| Reply::decode(R::KIND, reply).and_then(R::from_reply))
     }
 }
 
@@ -61,15 +58,13 @@ impl NodeContext {
     pub(crate) fn send_to_node<R: Rpc>(&self, node: NodeId, request: R, timeout: Duration) -> Sent<R> {
         let exchange = self.forwarded.open();
         let request: Request = request.into();
-        let encoding = Encoding::between_nodes(R::KIND, self.coordinator().placement());
-        let encoded = request.encode(encoding, (timeout.as_micros() as u64).max(1));
-        let encoding = Encoding::of(&encoded);
+        let encoded = request.encode((timeout.as_micros() as u64).max(1));
         let header = Header::new(exchange.number(), self.cluster_and_epoch()).with_sender(self.sender_state());
         self.world.network().send_with(
             Peer::Node(node),
             Message::Request(encoded).encode(header),
             Delivery::expiring(lane_of(R::KIND, Lane::Request), timeout),
         );
-        Sent { exchange, encoding, request: PhantomData }
+        Sent { exchange, request: PhantomData }
     }
 }

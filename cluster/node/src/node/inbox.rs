@@ -12,13 +12,12 @@ use stormglass_group::Group;
 use stormglass_world::{Delivery, Lane, Tasks, World, probe};
 
 use crate::access::Credential;
-use crate::api::Encoding;
 use crate::context::NodeContext;
-use crate::message::{Header, Message, ReplicaReply, ReplicaRequest};
+use crate::message::{Header, Message, ReplicaReply, ReplicaRequest, refuse_outdated_client};
 use crate::metrics::Metrics;
 use crate::rpc::{Duplicates, RecentRequests};
 use crate::service::{Incoming, ReplicaService, ReplyTo, Service};
-use crate::wire::MetadataAsk;
+use crate::wire::{MalformedMessage, MetadataAsk};
 use crate::workers::{GossipInbox, may_elect_with};
 use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
@@ -37,7 +36,14 @@ impl Inbox {
     /// `held` is the frame's share of the receive budget. A client's request keeps it until it is answered. A node's does not,
     /// because replies arrive on the same connection: the replica and the service refuse what exceeds their own budgets.
     pub(super) fn receive(&self, from: Peer, frame: Bytes, held: Reservation) {
-        let Ok((header, message)) = Message::decode(frame) else { return self.count_malformed() };
+        let (header, message) = match Message::decode(frame) {
+            Ok(decoded) => decoded,
+            Err(MalformedMessage::OutdatedClient(request)) if matches!(from, Peer::Client(_)) => {
+                self.service.handlers.monitor.statistics.count_outdated_client();
+                return self.context.world.network().send(from, refuse_outdated_client(request));
+            }
+            Err(_) => return self.count_malformed(),
+        };
         match from {
             Peer::Client(client) => self.receive_from_client(client, header, message, held),
             Peer::Node(node) => self.receive_from_node(node, header, message),
@@ -65,12 +71,12 @@ impl Inbox {
         if !is_first {
             return Metrics::add(&self.context.metrics.client_duplicates, 1);
         }
-        let (encoding, incoming) = match message {
-            Message::Request(request) => (Encoding::of(&request), Incoming::Encoded(request)),
-            _ => (Encoding::Released, Incoming::NotARequest),
+        let incoming = match message {
+            Message::Request(request) => Incoming::Encoded(request),
+            _ => Incoming::NotARequest,
         };
         let origin = self.context.access.origin(client);
-        self.service.submit((client, header.request), &origin, incoming, ReplyTo::Client(encoding, held));
+        self.service.submit((client, header.request), &origin, incoming, ReplyTo::Client(held));
     }
 
     fn receive_from_node(&self, node: NodeId, header: Header, message: Message) {
@@ -111,7 +117,7 @@ impl Inbox {
                 }
                 let _working = context.flow.working.begin(node, vec![header.request]);
                 let number = (ClientId(u64::from(node.0)), header.request);
-                let reply_to = ReplyTo::Node { node, encoding: Encoding::of(&request), epoch: header.epoch, _working };
+                let reply_to = ReplyTo::Node { node, epoch: header.epoch, _working };
                 self.service.submit(number, &Credential::Node.into(), Incoming::Encoded(request), reply_to);
             }
             Message::Reply(reply) => {

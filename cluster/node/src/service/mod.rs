@@ -50,11 +50,11 @@ pub(crate) use self::replicas::ReplicaService;
 use self::router::Handlers;
 use self::statistics::Started;
 use crate::access::{Caller, Origin, TraceId};
-use crate::api::{Encoding, Reply, Request};
+use crate::api::{Reply, Request};
 use crate::context::{Call, NodeContext, Outcome, lane_of};
 use crate::flow::{Ending, InProgress, SLOW_MIN};
 use crate::kinds::documents::Migrations;
-use crate::message::{EncodedRequest, Header, Message};
+use crate::message::{self, Header, Message};
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode, Reported};
 use crate::workers::WorkerStatus;
@@ -66,7 +66,7 @@ use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 pub(crate) enum Incoming {
     /// From this process, with its timeout in microseconds.
     Decoded(Request, u64),
-    Encoded(EncodedRequest),
+    Encoded(message::Call),
     /// A client sent another type of message.
     NotARequest,
 }
@@ -74,11 +74,10 @@ pub(crate) enum Incoming {
 /// Where a reply goes.
 pub(crate) enum ReplyTo {
     /// With the request's share of the receive budget, which the reply releases.
-    Client(Encoding, Reservation),
+    Client(Reservation),
     /// With the epoch in which it has sent the request.
     Node {
         node: NodeId,
-        encoding: Encoding,
         epoch: u64,
         _working: InProgress,
     },
@@ -120,9 +119,6 @@ impl Service {
         let mut started = None;
         let mut intercepted = None;
         let admitted = self.decode(origin, incoming).and_then(|(caller, decoded, timeout_micros)| {
-            if matches!(reply_to, ReplyTo::Client(Encoding::Released, _)) {
-                self.handlers.monitor.statistics.count_released_encoding();
-            }
             // The node that the client called counts a forwarded request.
             started =
                 (!is_forwarded).then(|| self.handlers.monitor.statistics.begin(&self.context, &decoded, trace_id));
@@ -295,15 +291,15 @@ impl Service {
         if !matches!(reply_to, ReplyTo::Node { .. }) {
             self.count(reply.result.as_ref().err());
         }
-        let (peer, encoding) = match reply_to {
+        let peer = match reply_to {
             // The receiver is gone if the caller timed out.
             ReplyTo::InProcess(sender) => return drop(sender.send(reply)),
-            ReplyTo::Client(encoding, _held) => (Peer::Client(client), encoding),
-            ReplyTo::Node { node, encoding, .. } => (Peer::Node(node), encoding),
+            ReplyTo::Client(_held) => Peer::Client(client),
+            ReplyTo::Node { node, .. } => Peer::Node(node),
         };
         let sender = if matches!(peer, Peer::Node(_)) { self.context.sender_state() } else { None };
         let header = Header::new(request, self.context.cluster_and_epoch()).with_sender(sender);
-        let frame = Message::Reply(Reply::encode(reply, encoding)).encode(header);
+        let frame = Message::Reply(Reply::encode(reply)).encode(header);
         let mut delivery = Delivery::new(lane);
         if frame.len() > SMALL_BYTES_MAX && matches!(peer, Peer::Client(_)) {
             delivery.reservation = Some(Reservation::new(self.context.flow.budgets.replies.overdraw(frame.len())));

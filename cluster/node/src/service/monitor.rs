@@ -10,7 +10,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use stormglass_group::Group;
 use stormglass_world::{Clock, Disk, Space, World};
 
 use super::Admission;
@@ -296,7 +295,7 @@ impl Monitor {
             repair_age: self.workers.repairs.verified_until_micros().map(age).unwrap_or_default(),
             clock_jump_micros: replica.time().ignored_micros(self.context.world.clock()),
             requests_denied: self.context.access.denials.load(Ordering::Relaxed),
-            requests_released_encoding: self.statistics.released_encoding.load(Ordering::Relaxed),
+            requests_of_outdated_clients: self.statistics.of_outdated_clients.load(Ordering::Relaxed),
             requests_anonymous: self.context.access.anonymous.load(Ordering::Relaxed),
             backups: stock.map(|stock| stock.complete),
             backup_age: stock.and_then(|stock| stock.newest_micros).map(age),

@@ -22,8 +22,8 @@ pub(crate) struct RequestStatistics {
     operations: Operations,
     pub(crate) requests: Requests,
     pub(super) samples: Samples,
-    /// Requests that clients have sent in the released encoding.
-    pub(super) released_encoding: AtomicU64,
+    /// Requests that were refused because their client is older than 0.1.5.
+    pub(super) of_outdated_clients: AtomicU64,
 }
 
 /// A request in progress.
@@ -86,11 +86,11 @@ impl RequestStatistics {
         }
     }
 
-    /// Counts a request of an older client, and logs the first.
-    pub(super) fn count_released_encoding(&self) {
-        if self.released_encoding.fetch_add(1, Ordering::Relaxed) == 0 {
-            tracing::info!(
-                "a client uses the encoding of older releases; stormglass_requests_released_encoding_total counts \
+    /// Counts a request of an outdated client, and logs the first.
+    pub(crate) fn count_outdated_client(&self) {
+        if self.of_outdated_clients.fetch_add(1, Ordering::Relaxed) == 0 {
+            tracing::warn!(
+                "a client older than 0.1.5 is refused; stormglass_requests_released_encoding_total counts \
                  such requests"
             );
         }

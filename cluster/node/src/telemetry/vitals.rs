@@ -44,7 +44,7 @@ pub struct Vitals {
     /// Requests without a credential that a permissive node has served.
     pub requests_anonymous: u64,
     /// Requests that clients have sent in the encoding of 0.1.4 and earlier releases.
-    pub requests_released_encoding: u64,
+    pub requests_of_outdated_clients: u64,
     /// The unfinished transactions whose records this node holds, up to 128 for each partition.
     pub transactions_open: usize,
     /// The age of the oldest of those records.

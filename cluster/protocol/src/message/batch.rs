@@ -1,4 +1,4 @@
-//! The encoding of a batch of writes to one replica, and of their replies (from cluster version 4 on).
+//! The encoding of a batch of writes to one replica, and of their replies.
 //! Each item is what would otherwise be a frame of its own.
 
 use super::{Claim, ReplicaReply, ReplicaRequest};
@@ -19,7 +19,6 @@ pub(super) struct Write {
     put: Option<ReplicaPut>,
     #[prost(message, optional, tag = "3")]
     accept: Option<ReplicaVote>,
-    /// From cluster version 5 on.
     #[prost(message, optional, tag = "4")]
     claim: Option<Claim>,
 }

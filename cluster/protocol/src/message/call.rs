@@ -1,49 +1,12 @@
 //! A request and its reply on the wire, before `api` decodes them.
-//! A typed request names its type with a tag. The requests of earlier releases also have a released form, which only `compat` reads.
+//! A request names its type with a tag.
 
 use bytes::Bytes;
 
 use crate::outcome::{Cause, Error, ErrorCode, FailureKind};
-use crate::wire::{Body, ClientReply, Report};
+use crate::wire::Report;
 
-#[derive(Debug, Clone, PartialEq)]
-pub enum EncodedRequest {
-    Typed(Call),
-    Released(Body),
-    /// For a node of unknown age. This build receives it as `Typed`, and an older one as `Released`.
-    Both(Call, Body),
-}
-
-#[derive(Debug, Clone, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "a box would cost every reply an allocation")]
-pub enum EncodedReply {
-    Typed(Return),
-    /// With the cause of its failure, which accompanies it in the envelope.
-    Released(ClientReply, Option<Cause>),
-}
-
-impl EncodedRequest {
-    /// Its size on the wire, without the header.
-    pub fn encoded_len(&self) -> usize {
-        match self {
-            Self::Typed(call) => prost::Message::encoded_len(call),
-            Self::Released(body) => body.encoded_len(),
-            Self::Both(call, body) => prost::Message::encoded_len(call) + body.encoded_len(),
-        }
-    }
-}
-
-impl EncodedReply {
-    /// The error, if the request has failed.
-    pub fn error(&self) -> Option<Error> {
-        match self {
-            Self::Typed(returned) => returned.error.clone().map(Error::from),
-            Self::Released(reply, cause) => Some(Error::from_wire(reply.failure.clone()?).with_cause(*cause)),
-        }
-    }
-}
-
-/// A typed request.
+/// A request.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Call {
     /// The request's tag in the table of `api`.
@@ -53,6 +16,13 @@ pub struct Call {
     pub timeout_micros: u64,
     #[prost(bytes = "bytes", tag = "3")]
     pub payload: Bytes,
+}
+
+impl Call {
+    /// Its size on the wire, without the header.
+    pub fn encoded_len(&self) -> usize {
+        prost::Message::encoded_len(self)
+    }
 }
 
 /// The reply to a [`Call`].

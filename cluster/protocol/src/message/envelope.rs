@@ -1,7 +1,7 @@
 //! The layout of a frame, as protobuf. Tags are never reused, and every build ignores those that it does not know.
 //!
 //! ```text
-//!   1..7 header │ 10..46 a released body │ 47, 48 a typed request or reply │ 49.. newer bodies │ 100.. what accompanies some messages
+//!   1..7 header │ 20..46 a `Body` │ 47, 48 a request or its reply │ 49.. other messages │ 100.. what accompanies some messages
 //! ```
 
 use std::collections::BTreeMap;
@@ -11,9 +11,9 @@ use prost::Message as _;
 use stormglass_model::order::Order;
 use stormglass_model::versioning::digests::Elision;
 
+use super::outdated::OLDEST_CLIENT_VERSION;
 use super::{
-    Call, Claim, Digests, EncodedReply, EncodedRequest, Header, Inquiry, KeyRange, Message, ReplicaRequest, Return,
-    SenderState, batch, compat,
+    Call, Claim, Digests, Header, Inquiry, KeyRange, Message, ReplicaRequest, Return, SenderState, batch, body,
 };
 use crate::outcome::Cause;
 use crate::wire::{
@@ -39,11 +39,8 @@ struct Envelope {
     /// The minimum protocol version needed to understand the message; 0 for any.
     #[prost(uint32, tag = "7")]
     needs: u32,
-    #[prost(
-        oneof = "Body",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 39, 45, 46"
-    )]
-    released: Option<Body>,
+    #[prost(oneof = "Body", tags = "20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 39, 46")]
+    body: Option<Body>,
     #[prost(message, optional, tag = "47")]
     call: Option<Call>,
     #[prost(message, optional, tag = "48")]
@@ -56,7 +53,7 @@ struct Envelope {
     replies: Vec<batch::Reply>,
     #[prost(message, optional, tag = "52")]
     membership_notice: Option<()>,
-    /// The typed form of the request in `released`. A build that has tag 47 but not the request's own would refuse it there.
+    /// Where a client of 0.1.5 has its first request.
     #[prost(message, optional, boxed, tag = "53")]
     offered_call: Option<Box<Call>>,
     #[prost(message, optional, boxed, tag = "54")]
@@ -89,7 +86,7 @@ struct Envelope {
     mark: Option<Mark>,
     #[prost(bool, tag = "112")]
     is_descending: bool,
-    /// Of the failure in a released body.
+    /// Of the refusal in a replica's reply.
     #[prost(uint32, tag = "113")]
     cause: u32,
     #[prost(uint32, tag = "114")]
@@ -133,17 +130,7 @@ impl Message {
     }
 
     fn encode_with(self, header: Header, digests: Option<Box<Digests>>) -> Bytes {
-        let Header {
-            request,
-            cluster,
-            epoch,
-            keyspace,
-            sender,
-            mark,
-            timeout_millis,
-            reply_bytes_max,
-            protocol_version: _,
-        } = header;
+        let Header { request, cluster, epoch, keyspace, sender, mark, timeout_millis, reply_bytes_max } = header;
         let (keyspace, replication) = keyspace.unwrap_or_default();
         let mut envelope = Envelope {
             version: SPEAK_VERSION,
@@ -161,7 +148,6 @@ impl Message {
             is_descending: matches!(&self, Self::Replica(ReplicaRequest::Scan(scan)) if scan.order == Order::Descending),
             omits_values: matches!(&self, Self::Replica(ReplicaRequest::Cells(cells)) if cells.omits_values),
             cause: Cause::to_wire(match &self {
-                Self::Reply(EncodedReply::Released(_, cause)) => *cause,
                 Self::ReplicaReply(reply) => reply.cause(),
                 _ => None,
             }),
@@ -172,15 +158,8 @@ impl Message {
             envelope.skipped_from.clone_from(&scan.skipped_from);
         }
         match self {
-            Self::Request(EncodedRequest::Typed(call)) => {
-                envelope.released = Some(compat::refused_by_older_nodes());
-                envelope.call = Some(call);
-            }
-            Self::Request(EncodedRequest::Both(call, body)) => {
-                envelope.released = Some(body);
-                envelope.offered_call = Some(Box::new(call));
-            }
-            Self::Reply(EncodedReply::Typed(returned)) => envelope.returned = Some(returned),
+            Self::Request(call) => envelope.call = Some(call),
+            Self::Reply(returned) => envelope.returned = Some(returned),
             Self::Replica(ReplicaRequest::Claim(claim)) => envelope.claim = Some(Box::new(claim)),
             Self::Replica(ReplicaRequest::Inquiry(inquiry)) => envelope.inquiry = Some(Box::new(inquiry)),
             Self::Replica(ReplicaRequest::StampBound) => envelope.stamp_bound_request = Some(()),
@@ -197,12 +176,12 @@ impl Message {
                 envelope.disk_micros = reply.disk_micros;
                 envelope.sync_micros = reply.sync_micros;
                 envelope.stamp_bound = reply.stamp_bound;
-                envelope.released = compat::into_body(Self::ReplicaReply(reply));
+                envelope.body = body::into_body(Self::ReplicaReply(reply));
             }
             Self::ReplicaBatch(writes) => envelope.writes = batch::encode_writes(writes),
             Self::ReplicaReplies(replies) => envelope.replies = batch::encode_replies(replies),
             Self::Raft(message, acknowledgements) => {
-                envelope.released = Some(Body::Group(message));
+                envelope.body = Some(Body::Group(message));
                 if !acknowledgements.is_empty() {
                     envelope.acknowledged_cluster = acknowledgements.cluster;
                     envelope.acknowledged_disks = acknowledgements.disks;
@@ -212,14 +191,14 @@ impl Message {
                 }
             }
             Self::Identity(identity, responder) => {
-                envelope.released = Some(Body::Stranger(identity));
+                envelope.body = Some(Body::Identity(identity));
                 envelope.responds_to_disk = responder.to_disk;
                 envelope.responder_address = responder.address;
                 envelope.responder_peers = responder.peers;
                 envelope.responder_state = responder.state;
             }
             Self::MembershipNotice => envelope.membership_notice = Some(()),
-            other => envelope.released = compat::into_body(other),
+            other => envelope.body = body::into_body(other),
         }
         envelope.encode_to_vec().into()
     }
@@ -234,7 +213,6 @@ impl Message {
             return Err(MalformedMessage::OtherVersion(envelope.needs));
         }
         let header = Header {
-            protocol_version: envelope.version,
             request: envelope.request,
             cluster: envelope.cluster,
             epoch: envelope.epoch,
@@ -245,21 +223,25 @@ impl Message {
             reply_bytes_max: envelope.reply_bytes_max,
         };
         if let Some(call) = envelope.call.or(envelope.offered_call.map(|call| *call)) {
-            return Ok((header, Self::Request(EncodedRequest::Typed(call))));
+            return Ok((header, Self::Request(call)));
         }
         if let Some(returned) = envelope.returned {
-            return Ok((header, Self::Reply(EncodedReply::Typed(returned))));
+            return Ok((header, Self::Reply(returned)));
         }
         if let Some(inquiry) = envelope.inquiry {
             return Ok((header, Self::Replica(ReplicaRequest::Inquiry(*inquiry))));
         }
-        let mut message = match envelope.released {
-            Some(body) => compat::from_body(body),
+        let mut message = match envelope.body {
+            Some(body) => body::from_body(body),
             _ if envelope.membership_notice.is_some() => Self::MembershipNotice,
             _ if envelope.stamp_bound_request.is_some() => Self::Replica(ReplicaRequest::StampBound),
             _ if !envelope.writes.is_empty() => Self::ReplicaBatch(batch::decode_writes(envelope.writes)?),
             _ if !envelope.replies.is_empty() => Self::ReplicaReplies(batch::decode_replies(envelope.replies)),
-            _ => Self::Replica(ReplicaRequest::Claim(*envelope.claim.ok_or(MalformedMessage::UnknownBody)?)),
+            _ if let Some(claim) = envelope.claim => Self::Replica(ReplicaRequest::Claim(*claim)),
+            _ if (1..OLDEST_CLIENT_VERSION).contains(&envelope.version) => {
+                return Err(MalformedMessage::OutdatedClient(envelope.request));
+            }
+            _ => return Err(MalformedMessage::UnknownBody),
         };
         match &mut message {
             Self::Raft(_, acknowledgements) => {
@@ -287,7 +269,6 @@ impl Message {
                 }
             }
             Self::Replica(ReplicaRequest::Cells(cells)) => cells.omits_values = envelope.omits_values,
-            Self::Reply(EncodedReply::Released(_, cause)) => *cause = Cause::from_wire(envelope.cause),
             Self::ReplicaReply(reply) => {
                 reply.set_cause(Cause::from_wire(envelope.cause));
                 reply.needed_bytes = envelope.needed_bytes;

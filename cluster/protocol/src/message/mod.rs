@@ -9,16 +9,17 @@
 //! malformed frame, one that needs a newer version or one without a message is an error, never a panic.
 
 mod batch;
+mod body;
 mod call;
-#[doc(hidden)]
-pub mod compat;
 mod envelope;
+mod outdated;
 mod replica;
 
 use bytes::Bytes;
 
 pub use self::batch::BATCH_WRITES_MAX;
-pub use self::call::{Call, EncodedReply, EncodedRequest, Return};
+pub use self::call::{Call, Return};
+pub use self::outdated::refuse_outdated_client;
 pub use self::replica::{
     CellsRequest, Claim, Digests, IndexRange, Inquiry, KeyRange, ReplicaReply, ReplicaRequest, ScanRequest,
 };
@@ -31,10 +32,9 @@ use crate::wire::{
 #[derive(Debug, Clone, PartialEq)]
 pub enum Message {
     /// From a client, or from another node. The service decodes it once the caller is authenticated.
-    Request(EncodedRequest),
-    Reply(EncodedReply),
+    Request(Call),
+    Reply(Return),
     Replica(ReplicaRequest),
-    /// From cluster version 5 on.
     ReplicaWithDigests(ReplicaRequest, Box<Digests>),
     ReplicaReply(ReplicaReply),
     /// Concurrent writes to one replica, each with its request number. The header has that of the first.
@@ -65,11 +65,9 @@ pub struct SenderState {
 /// What a frame says about its sender and its exchange.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Header {
-    /// The protocol version of the sender of a received frame. A frame is always sent with that of this build.
-    pub protocol_version: u32,
     /// Chosen by the sender of a request, and echoed in the reply.
     pub request: u64,
-    /// The sender's cluster id; 0 for none or for static membership.
+    /// The sender's cluster id; 0 for none.
     pub cluster: u64,
     /// The sender's placement epoch. Epochs are comparable only within one cluster.
     pub epoch: u64,
@@ -78,7 +76,7 @@ pub struct Header {
     pub sender: Option<SenderState>,
     /// With a write or its acknowledgement: how far the sender's own replica has come.
     pub mark: Option<Mark>,
-    /// With a replica request: how much longer its sender waits. 0 if that is unknown. Older builds ignore this field and the next.
+    /// With a replica request: how much longer its sender waits. 0 if that is unknown.
     pub timeout_millis: u32,
     /// With a read: the size of the rows for which its sender has reserved memory. 0 for any.
     pub reply_bytes_max: u32,

@@ -1,4 +1,4 @@
-//! Golden frames: what older builds send is decoded as the working message, and the message is encoded as they expect it.
+//! Golden frames: what 0.1.5 sends is decoded as the message, and the message is encoded as it expects.
 //! The bytes leave out the protocol version, with which every frame starts.
 
 use std::assert_matches;
@@ -7,19 +7,16 @@ use stormglass_world::NodeId;
 
 use super::*;
 use crate::outcome::{Cause, Error, ErrorCode};
-use crate::wire::{self, Acknowledgement, Body, MalformedMessage, SPEAK_VERSION};
+use crate::wire::{self, Acknowledgement, MalformedMessage, SPEAK_VERSION};
 
 #[track_caller]
 fn is_golden(header: Header, message: Message, bytes: &[u8]) {
     assert_eq!(message.clone().encode(header), [&[0x08, SPEAK_VERSION as u8], bytes].concat());
-    assert_eq!(
-        Message::decode([&[0x08, 5], bytes].concat().into()),
-        Ok((Header { protocol_version: 5, ..header }, message))
-    );
+    assert_eq!(Message::decode([&[0x08, 7], bytes].concat().into()), Ok((header, message)));
 }
 
 #[test]
-fn replica_requests_keep_their_released_frames() {
+fn replica_requests_keep_their_frames() {
     let replica = |request, bytes: &[u8]| is_golden(Header::default(), Message::Replica(request), bytes);
     replica(ReplicaRequest::Probe, b"\xb2\x01\x04\x18\x01\x20\x01");
     replica(ReplicaRequest::Inventory { from: "a".into() }, b"\xba\x01\x09\x08\xff\xff\xff\xff\x0f\x12\x01a");
@@ -38,7 +35,7 @@ fn a_read_of_cells_without_values_arrives_as_one() {
 }
 
 #[test]
-fn replica_replies_keep_their_released_frames() {
+fn replica_replies_keep_their_frames() {
     let reply = |reply, bytes: &[u8]| is_golden(Header::default(), Message::ReplicaReply(reply), bytes);
     let version = Some(wire::Version { time: 9, node: 0 });
     let probed = ReplicaReply { unguarded_micros: Some(9), version, ..ReplicaReply::default() };
@@ -56,7 +53,7 @@ fn a_membership_notice_has_a_tag_of_its_own() {
 }
 
 #[test]
-fn what_accompanies_a_message_keeps_its_released_tags() {
+fn what_accompanies_a_message_keeps_its_tags() {
     let responder =
         Responder { to_disk: 7, address: "h".to_string(), peers: [(2, "p".to_string())].into(), state: None };
     let identity = Message::Identity(Default::default(), responder);
@@ -87,17 +84,32 @@ fn a_replica_request_names_its_keyspace_unless_it_is_the_default() {
     let placement = Placement::new(3, &[NodeId(1), NodeId(2)], 2, 8).unwrap();
     let frame =
         |placement: &Placement| Message::Replica(ReplicaRequest::Probe).encode(Header::to_replica(7, placement));
-    assert_eq!(wire::decode(frame(&placement)).unwrap().keyspace, None);
-    assert_eq!(wire::decode(frame(&placement.of_keyspace(9, 1).unwrap())).unwrap().keyspace, Some((9, 1)));
+    assert_eq!(Message::decode(frame(&placement)).unwrap().0.keyspace, None);
+    assert_eq!(Message::decode(frame(&placement.of_keyspace(9, 1).unwrap())).unwrap().0.keyspace, Some((9, 1)));
 }
 
 #[test]
-fn an_older_node_sees_a_typed_request_as_one_that_it_refuses() {
+fn the_first_request_of_the_last_release_is_read_beside_its_former_encoding() {
     let call = Call { tag: 1, timeout_micros: 2, payload: "p".into() };
-    let request = Message::Request(EncodedRequest::Typed(call));
-    let frame = request.clone().encode(Header::default());
-    assert_eq!(wire::decode(frame.clone()).unwrap().body, Body::ClientMetadata(Default::default()));
-    assert_eq!(Message::decode(frame).unwrap().1, request);
+    let frame = Bytes::from_static(b"\x08\x07\x52\x03\x0a\x01k\xaa\x03\x07\x08\x01\x10\x02\x1a\x01p");
+    assert_eq!(Message::decode(frame).unwrap().1, Message::Request(call));
+}
+
+#[test]
+fn an_outdated_client_is_told_to_upgrade_in_its_own_encoding() {
+    let get = Bytes::from_static(b"\x08\x06\x11\x09\0\0\0\0\0\0\0\x52\x03\x0a\x01k");
+    assert_eq!(Message::decode(get), Err(MalformedMessage::OutdatedClient(9)));
+    let refusal = refuse_outdated_client(9);
+    assert_eq!(refusal[2..13], *b"\x11\x09\0\0\0\0\0\0\0\x9a\x01");
+    assert!(String::from_utf8_lossy(&refusal).contains("rebuild it with 0.1.5 or later"));
+}
+
+#[test]
+fn a_truncated_frame_never_panics() {
+    let row = Bytes::from(vec![1; 40]);
+    let put = ReplicaRequest::Put(wire::ReplicaPut { key: row.clone(), row, origin: 1 });
+    let whole = Message::Replica(put).encode(Header::new(u64::MAX, (0, 1)));
+    assert!((0..whole.len()).all(|length| Message::decode(whole.slice(..length)).is_err()));
 }
 
 #[test]
@@ -113,7 +125,7 @@ fn a_typed_reply_keeps_code_outcome_and_message_apart() {
 fn garbage_an_empty_envelope_and_a_frame_for_a_newer_build_are_refused() {
     let decode = |bytes: &'static [u8]| Message::decode(Bytes::from_static(bytes));
     assert_matches!(decode(b"\xff\x01garbage"), Err(MalformedMessage::NotAMessage(_)));
-    assert_eq!(decode(b"\x08\x05"), Err(MalformedMessage::UnknownBody));
+    assert_eq!(decode(b"\x08\x07"), Err(MalformedMessage::UnknownBody));
     assert_eq!(decode(b"\x38\x63\x8a\x02\0"), Err(MalformedMessage::OtherVersion(99)));
 }
 
@@ -122,13 +134,8 @@ fn every_kind_of_reply_carries_the_cause_of_its_error() {
     for cause in [Cause::NoLocalReplica, Cause::Contention, Cause::Backlog, Cause::Saturation] {
         let error = Error::not_applied(ErrorCode::Unavailable, "why").with_cause(cause);
         assert_eq!(Return::new(Err(error.clone()), None).into_result(), Err(error.clone()));
-        let released = wire::ClientReply { failure: Some(error.to_wire()), ..Default::default() };
         let refusal = ReplicaReply { refused: Some(error), ..ReplicaReply::default() };
-        for message in [
-            Message::Reply(EncodedReply::Released(released, Some(cause))),
-            Message::ReplicaReply(refusal.clone()),
-            Message::ReplicaReplies(vec![(1, refusal)]),
-        ] {
+        for message in [Message::ReplicaReply(refusal.clone()), Message::ReplicaReplies(vec![(1, refusal)])] {
             assert_eq!(Message::decode(message.clone().encode(Header::default())).unwrap().1, message);
         }
     }

@@ -82,12 +82,16 @@ impl Error {
     }
 
     /// Converts to the wire format.
-    pub fn to_wire(&self) -> wire::Failure {
-        wire::Failure { certainly_not_applied: !self.is_unknown(), kind: self.kind.to_wire(), reason: self.to_reason() }
+    pub(crate) fn to_wire(&self) -> wire::EncodedRefusal {
+        wire::EncodedRefusal {
+            certainly_not_applied: !self.is_unknown(),
+            kind: self.kind.to_wire(),
+            reason: self.to_reason(),
+        }
     }
 
     /// Converts from the wire format.
-    pub fn from_wire(failure: wire::Failure) -> Self {
+    pub(crate) fn from_wire(failure: wire::EncodedRefusal) -> Self {
         let outcome = if failure.certainly_not_applied { Outcome::NotApplied } else { Outcome::Unknown };
         Self::of_parts(outcome, FailureKind::from_wire(failure.kind), &failure.reason)
     }
@@ -171,8 +175,11 @@ mod tests {
     fn a_missing_or_unknown_code_falls_back_to_the_kind() {
         for reason in ["why", "why [added_later]"] {
             let kind = FailureKind::Timeout.to_wire();
-            let error =
-                Error::from_wire(wire::Failure { certainly_not_applied: false, kind, reason: reason.to_string() });
+            let error = Error::from_wire(wire::EncodedRefusal {
+                certainly_not_applied: false,
+                kind,
+                reason: reason.to_string(),
+            });
             assert_eq!((error.code, error.message.as_str()), (ErrorCode::Timeout, reason));
         }
     }

@@ -1,34 +1,6 @@
 //! Messages for document keyspaces: index queries, index status and migration status. As in `messages.rs`, tags are never
 //! reused.
 
-/// The document-specific fields of a client reply.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct DocumentReply {
-    /// Index query: the cost of the page.
-    #[prost(message, optional, tag = "1")]
-    pub query_cost: Option<QueryCost>,
-    /// Status: the indexes that were asked for.
-    #[prost(message, repeated, tag = "2")]
-    pub indexes: Vec<IndexState>,
-    /// Put and change: schema violations in a document that was written anyway.
-    #[prost(string, repeated, tag = "3")]
-    pub warnings: Vec<String>,
-    /// Status: the progress of the keyspace's active migration.
-    #[prost(message, optional, tag = "4")]
-    pub migration: Option<MigrationState>,
-    /// Get and change: the schema version served (the number of the active migration's last change); 0 if documents are served as stored.
-    #[prost(uint64, tag = "5")]
-    pub shape: u64,
-}
-
-impl DocumentReply {
-    /// Boxes the fields for a reply; `None` in the common case that all are empty.
-    #[doc(hidden)]
-    pub fn boxed(self) -> Option<Box<Self>> {
-        (self != Self::default()).then(|| Box::new(self))
-    }
-}
-
 /// A secondary index query. Values are JSON.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct IndexQuery {

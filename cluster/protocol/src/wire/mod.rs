@@ -1,9 +1,8 @@
 //! The payloads of messages between processes: protobuf by derive, so that fields can be added without breaking older nodes.
-//! `message` puts them into frames. [`encode`] and [`decode`] do that with the released [`Body`].
+//! `message` puts them into frames.
 
+mod body;
 mod cells;
-#[doc(hidden)]
-pub mod compat;
 mod documents;
 mod group;
 mod messages;
@@ -21,10 +20,7 @@ pub use messages::*;
 pub use operators::*;
 pub use replicas::*;
 
-pub use compat::{
-    Body, ClientMetadata, ClientReply, ClientStatus, Envelope, Failure, FoundBy, Message, ReplicaReply, ReplicaScan,
-    Stranger, decode, encode, encode_in,
-};
+pub(crate) use body::{Body, EncodedRefusal, FoundBy, ReplicaReply, ReplicaScan};
 
 /// The protocol version of this build.
 pub const SPEAK_VERSION: u32 = 8;
@@ -38,6 +34,9 @@ pub enum MalformedMessage {
     /// The message requires a newer protocol version.
     #[error("the message requires protocol version {0}, but this build supports {SPEAK_VERSION}; upgrade this build")]
     OtherVersion(u32),
+    /// A request from a client older than 0.1.5, with its number.
+    #[error("this client is too old for the node; rebuild it with 0.1.5 or later")]
+    OutdatedClient(u64),
     /// A message kind that this build does not know.
     #[error("the message body is missing or of an unknown type")]
     UnknownBody,

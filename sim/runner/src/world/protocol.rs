@@ -1,6 +1,6 @@
 //! Decodes the database's frames for the simulator: their kinds for faults and triggers, and their names for diagrams.
 //!
-//! A put of a repair or of a read is a `write_back`. A client's request is classed by what it does, whatever its encoding.
+//! A put of a repair or of a read is a `write_back`. A client's request is classed by what it does.
 //! A request that one node forwards to another is a `client_metadata`, and every reply to a request is a `client_reply`.
 
 use bytes::Bytes;
@@ -114,28 +114,26 @@ fn describe_replica_request(request: &ReplicaRequest) -> (MessageKind, &'static 
 
 #[cfg(test)]
 mod tests {
-    use cluster::wire::{self, Body};
+    use cluster::wire::{self};
     use cluster::world::{ClientId, NodeId};
-    use stormglass_api::{Agreement, Encoding, Request};
+    use stormglass_api::Request;
 
     use super::*;
 
     #[test]
-    fn a_request_has_the_same_class_and_name_in_every_encoding() {
-        let delete = Request::from(wire::ClientDelete::default()).encode(Encoding::Typed, 1);
-        for agreement in [Agreement::Pending, Agreement::Typed, Agreement::Released] {
-            let frame = Message::Request(agreement.adapt(&delete)).encode(Default::default());
-            assert_eq!(class_of(&frame, Peer::Client(ClientId(1))), Some(MessageKind::ClientDelete.into()));
-            assert_eq!(class_of(&frame, Peer::Node(NodeId(1))), None);
-            assert_eq!(name_of(&frame), "delete");
-        }
+    fn only_the_request_of_a_client_has_a_class() {
+        let delete = Request::from(wire::ClientDelete::default()).encode(1);
+        let frame = Message::Request(delete).encode(Default::default());
+        assert_eq!(class_of(&frame, Peer::Client(ClientId(1))), Some(MessageKind::ClientDelete.into()));
+        assert_eq!(class_of(&frame, Peer::Node(NodeId(1))), None);
+        assert_eq!(name_of(&frame), "delete");
     }
 
     #[test]
     fn a_put_that_repairs_is_a_write_back_and_garbage_is_no_message() {
         let put = |origin| {
             let put = wire::ReplicaPut { key: Bytes::new(), row: Bytes::new(), origin };
-            kind_of(&wire::encode(1, 1, Body::ReplicaPut(put)))
+            kind_of(&Message::Replica(ReplicaRequest::Put(put)).encode(Default::default()))
         };
         assert_eq!((put(1), put(2)), (Some(MessageKind::ReplicaPut), Some(MessageKind::WriteBack)));
         assert_eq!(kind_of(&Bytes::from_static(b"\xff\x01")), None);

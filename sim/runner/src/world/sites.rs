@@ -137,7 +137,6 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "the cache forgets everything",
     "the log goes on in a new segment early",
     "the metadata's log is cut early, and its states often compared",
-    "the protocol version of clients",
     "tombstones before a scan skips them",
     "tombstones in a page of cells",
     "transactions cleaned up after their replies",

@@ -20,9 +20,10 @@ mod watches;
 use std::path::Path;
 
 use bytes::Bytes;
-use cluster::wire::{self, Body};
+use cluster::wire::ReplicaPut;
 use cluster::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use engine::world::{Access, Disk, DiskErrorKind, File, TaskHandle, World};
+use stormglass_protocol::message::{Header, Message, ReplicaRequest};
 
 use super::*;
 
@@ -49,7 +50,8 @@ fn kind<T>(result: Result<T, engine::world::DiskError>) -> DiskErrorKind {
 
 /// A `replica_put` if `origin` is 1, and a `write_back` if it is 2.
 fn put(origin: u32) -> Bytes {
-    wire::encode(1, 1, Body::ReplicaPut(wire::ReplicaPut { key: Bytes::new(), row: Bytes::new(), origin }))
+    let put = ReplicaPut { key: Bytes::new(), row: Bytes::new(), origin };
+    Message::Replica(ReplicaRequest::Put(put)).encode(Header::new(1, (0, 1)))
 }
 
 /// A disk whose every call takes a microsecond.

@@ -7,8 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use stormglass_api::Agreement;
-use stormglass_protocol::message::EncodedReply;
+use stormglass_protocol::message::Return;
 use stormglass_protocol::rpc::DUPLICATES_WINDOW;
 use tokio::sync::oneshot;
 
@@ -33,12 +32,11 @@ pub(super) struct Link {
     partial_reads: u64,
     /// False until a node that was not a seed has answered: its address may be private to the cluster.
     pub(super) is_up: bool,
-    pub(super) agreement: Agreement,
 }
 
 #[derive(Debug)]
 struct InFlight {
-    reply: oneshot::Sender<(Agreement, EncodedReply)>,
+    reply: oneshot::Sender<Return>,
     /// Whether to give it up when the node is down, because another node can run it.
     is_repeatable: bool,
 }
@@ -54,12 +52,7 @@ impl Link {
         self.large.keys().next().is_none_or(|oldest| number - oldest < DUPLICATES_WINDOW)
     }
 
-    pub(super) fn begin(
-        &mut self,
-        number: u64,
-        is_repeatable: bool,
-        bytes: usize,
-    ) -> oneshot::Receiver<(Agreement, EncodedReply)> {
+    pub(super) fn begin(&mut self, number: u64, is_repeatable: bool, bytes: usize) -> oneshot::Receiver<Return> {
         let (reply, replied) = oneshot::channel();
         self.in_flight.insert(number, InFlight { reply, is_repeatable });
         if bytes > SMALL_BYTES_MAX {
@@ -75,14 +68,9 @@ impl Link {
     }
 
     /// A reply has arrived. Returns where it goes, if anyone still waits.
-    pub(super) fn hear(
-        &mut self,
-        number: u64,
-        agreement: Agreement,
-    ) -> Option<oneshot::Sender<(Agreement, EncodedReply)>> {
+    pub(super) fn hear(&mut self, number: u64) -> Option<oneshot::Sender<Return>> {
         self.silent_checks = 0;
         self.is_up = true;
-        self.agreement = agreement;
         self.in_flight.remove(&number).map(|request| request.reply)
     }
 
@@ -130,7 +118,7 @@ mod tests {
         assert_eq!([0; 3].map(|_| (link.check(), link.is_up)), [(false, true), (true, true), (true, false)]);
         assert_eq!(read.try_recv(), Err(oneshot::error::TryRecvError::Closed));
         assert_eq!(written.try_recv(), Err(oneshot::error::TryRecvError::Empty));
-        assert!(link.hear(2, Agreement::Typed).is_some() && link.is_up);
+        assert!(link.hear(2).is_some() && link.is_up);
     }
 
     #[test]

@@ -23,9 +23,9 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
-use stormglass_api::{self as api, Access, Agreement, Encoding};
+use stormglass_api::{self as api, Access};
 use stormglass_metadata::{self as metadata};
-use stormglass_protocol::message::{EncodedReply, EncodedRequest, Header, Message};
+use stormglass_protocol::message::{Call, Header, Message, Return};
 use stormglass_protocol::outcome::{Cause, Error, ErrorCode, Reported};
 use stormglass_protocol::rpc::RequestNumbers;
 use stormglass_world::any::AnyTaskHandle;
@@ -243,7 +243,7 @@ impl Pool {
             }
             _ => None,
         };
-        let request = request.encode(Encoding::Typed, timeout_micros);
+        let request = request.encode(timeout_micros);
         let send_by = shared.send_by(bounded(timeout_micros));
         let mut tried = Vec::new();
         let mut completed = Reported::new(Err(unreachable()), None);
@@ -322,7 +322,7 @@ impl Shared {
         &self,
         node: NodeId,
         kind: api::Kind,
-        request: &EncodedRequest,
+        request: &Call,
         send_by: Instant,
         may_leave: bool,
         is_read: bool,
@@ -334,26 +334,12 @@ impl Shared {
             () = self.until_down(node), if may_leave => return None,
             () = async { self.world.clock().sleep_until(send_by).await } => return Some(not_sent()),
         };
-        let agreement = self.links().get(&node).map(|link| link.agreement).unwrap_or_default();
-        let mut adapted = agreement.adapt(request);
-        loop {
-            let sent = Encoding::of(&adapted);
-            let (agreement, reply) = self.exchange(node, adapted, may_leave, is_read).await?;
-            match agreement.fall_back(request, sent, &reply) {
-                Some(released) => adapted = released,
-                None => return Some(api::Reply::decode(kind, sent, reply)),
-            }
-        }
+        let reply = self.exchange(node, request.clone(), may_leave, is_read).await?;
+        Some(api::Reply::decode(kind, reply))
     }
 
-    /// Sends one frame of a call, and waits for its reply.
-    async fn exchange(
-        &self,
-        node: NodeId,
-        request: EncodedRequest,
-        may_leave: bool,
-        is_read: bool,
-    ) -> Option<(Agreement, EncodedReply)> {
+    /// Sends a call, and waits for its reply.
+    async fn exchange(&self, node: NodeId, request: Call, may_leave: bool, is_read: bool) -> Option<Return> {
         let bytes = request.encoded_len();
         let (_sent, reply) = loop {
             let space = pin!(self.space.notified());
@@ -389,7 +375,7 @@ impl Shared {
         link.has_space(number).then(|| self.last_number.store(number, Ordering::Relaxed)).map(|()| number)
     }
 
-    fn send(&self, node: NodeId, number: u64, request: EncodedRequest) {
+    fn send(&self, node: NodeId, number: u64, request: Call) {
         self.world.network().send(Peer::Node(node), Message::Request(request).encode(Header::new(number, (0, 0))));
     }
 
@@ -399,11 +385,10 @@ impl Shared {
             self.epoch.store(header.epoch, Ordering::Relaxed);
             self.is_outdated.store(true, Ordering::Relaxed);
         }
-        let agreement = Agreement::of_reply(&header, &reply);
-        let waiting = self.links().get_mut(&node).and_then(|link| link.hear(header.request, agreement));
+        let waiting = self.links().get_mut(&node).and_then(|link| link.hear(header.request));
         // The receiver is gone if the caller has just timed out.
         if let Some(waiting) = waiting {
-            drop(waiting.send((agreement, reply)));
+            drop(waiting.send(reply));
         }
     }
 
@@ -417,7 +402,7 @@ impl Shared {
                 && let Some(number) = self.next_number(link)
             {
                 let status = api::Request::from(Box::new(metadata::Request::Status));
-                self.send(*node, number, link.agreement.adapt(&status.encode(Encoding::Typed, 0)));
+                self.send(*node, number, status.encode(0));
             }
         }
         self.space.notify_waiters();

@@ -10,7 +10,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use stormglass_api::{self as api, Encoding, RegisterReply, RegisterRequest};
+use stormglass_api::{self as api, RegisterReply, RegisterRequest};
 use stormglass_model::versioning::{RequestId, Stamp};
 use stormglass_protocol::outcome::{Error, ErrorCode, Reported};
 use stormglass_world::{Clock, NodeId, World, probe};
@@ -54,8 +54,7 @@ impl Pool {
             let Some(node) = chosen.or_else(|| silent.take()).filter(|_| !left.is_zero()) else { break };
             *asked = node;
             request.command.id = Some(RequestId { attempt, ..numbered.id });
-            let encoded =
-                api::Request::from(Box::new(request.clone())).encode(Encoding::Typed, left.as_micros() as u64);
+            let encoded = api::Request::from(Box::new(request.clone())).encode(left.as_micros() as u64);
             let may_leave = chosen.is_some() && tried.len() + 1 < ATTEMPTS_MAX;
             let reply = shared.call(node, api::Kind::Register, &encoded, shared.send_by(left), may_leave, true).await;
             silent = reply.is_none().then_some(node);

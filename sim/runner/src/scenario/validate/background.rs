@@ -55,7 +55,13 @@ impl Validator {
             self.refuse(FieldPath::root().key(key), Contradiction::MeansNothing { key, reason });
         }
         let known: Vec<_> = BUGGIFY_SITES.iter().map(|site| (*site, *site)).collect();
-        let sites = sites.iter().filter_map(|site| self.parsed(site, |text| word(text, &known)));
+        let read = |text: &str| match text {
+            "the protocol version of clients" => {
+                Err(Flaw::NotUnderstood { text: text.to_string(), expected: "a site of this build; remove this one" })
+            }
+            _ => word(text, &known),
+        };
+        let sites = sites.iter().filter_map(|site| self.parsed(site, read));
         sites.map(String::from).collect()
     }
 

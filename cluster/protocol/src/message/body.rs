@@ -1,33 +1,23 @@
-//! Converts between [`Message`] and the released [`Body`].
+//! Converts between [`Message`] and the [`Body`] of a frame.
 //!
-//! | working | released |
+//! | message | body |
 //! |---|---|
 //! | a probe, and the unguarded time in its reply | a scan with a flag; a version of node 0 |
-//! | an inventory | a fill of a partition that cannot exist, which an older node refuses |
+//! | an inventory | a fill of a partition that cannot exist |
 //! | an index scan in value order | the highest bit of the index id |
 
 use prost::Message as _;
 
-use crate::message::{
-    CellsRequest, EncodedReply, EncodedRequest, IndexRange, Message, ReplicaReply, ReplicaRequest, ScanRequest,
-};
+use crate::message::{CellsRequest, IndexRange, Message, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::outcome::Error;
-use crate::wire::compat::{self as wire, Body, ClientMetadata, FoundBy, ReplicaScan};
-use crate::wire::{Presence, ReplicaFill, Version};
+use crate::wire::{self, Body, FoundBy, Presence, ReplicaFill, ReplicaScan, Version};
 
 const INVENTORY: u32 = u32::MAX;
 const IN_VALUE_ORDER: u64 = 1 << 63;
 
-/// What accompanies a typed request, so that an older node answers `invalid_request` instead of dropping the frame.
-pub fn refused_by_older_nodes() -> Body {
-    Body::ClientMetadata(ClientMetadata::default())
-}
-
-/// `None` for a message that no release has. What accompanies a message in the envelope is left out.
+/// `None` for a message that has a field of its own. What accompanies a message in the envelope is left out.
 pub(crate) fn into_body(message: Message) -> Option<Body> {
     Some(match message {
-        Message::Request(EncodedRequest::Released(body)) => body,
-        Message::Reply(EncodedReply::Released(reply, _)) => Body::ClientReply(reply),
         Message::Replica(request) => replica_body(request)?,
         Message::ReplicaReply(reply) => Body::ReplicaReply(reply.into()),
         Message::MetadataRequest(request) => Body::MetadataAsk(request),
@@ -98,23 +88,11 @@ pub(crate) fn from_body(body: Body) -> Message {
         Body::ReplicaSettle(settle) => ReplicaRequest::Settle(settle),
         Body::ReplicaHints(hints) => ReplicaRequest::Hints(hints),
         Body::ReplicaReply(reply) => return Message::ReplicaReply(reply.into()),
-        Body::ClientReply(reply) => return Message::Reply(EncodedReply::Released(reply, None)),
         Body::Group(message) => return Message::Raft(message, Default::default()),
-        Body::Stranger(identity) => return Message::Identity(identity, Default::default()),
+        Body::Identity(identity) => return Message::Identity(identity, Default::default()),
         Body::MetadataAsk(request) => return Message::MetadataRequest(request),
         Body::MetadataReply(response) => return Message::MetadataResponse(response),
         Body::Presence(presence) => return Message::Gossip(presence.said),
-        Body::ClientGet(_)
-        | Body::ClientPut(_)
-        | Body::ClientDelete(_)
-        | Body::ClientChange(_)
-        | Body::ClientScan(_)
-        | Body::ClientCells(_)
-        | Body::ClientStatus(_)
-        | Body::ClientMetadata(_)
-        | Body::ClientBackup(_)
-        | Body::ClientRepair(_)
-        | Body::ClientHot(_) => return Message::Request(EncodedRequest::Released(body)),
     })
 }
 
@@ -162,7 +140,7 @@ impl ReplicaRequest {
     pub fn encoded_len(&self) -> usize {
         match self {
             Self::Claim(claim) => claim.encoded_len(),
-            released => replica_body(released.clone()).map_or(0, |body| body.encoded_len()),
+            other => replica_body(other.clone()).map_or(0, |body| body.encoded_len()),
         }
     }
 }
