@@ -12,7 +12,7 @@ use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use engine::world::World;
 use engine::world::real::RealWorld;
-use stormglass_api::{Put, Request};
+use stormglass_protocol::api::{Put, Request};
 use stormglass_protocol::message::{Header, Message, ReplicaReply, ReplicaRequest, Return};
 
 use crate::support::{ClusterFiles, stormglass};

@@ -1,14 +1,14 @@
 //! Golden pages, and invariants that hold for any input.
 //!
-//! The golden files are in `testdata/`; `UPDATE_TESTDATA=1 cargo test -p reports pages::` rewrites them. Style and script
+//! The golden files are in `testdata/`; `UPDATE_TESTDATA=1 cargo test -p stormglass-reports pages::` rewrites them. Style and script
 //! are left out of them, and every element has a line of its own, so that a diff can be read.
 
 use std::fs;
 use std::path::Path;
 
-use reports::campaign::{campaign_markdown, campaign_page, coverage_svg, speed_svg};
-use reports::cap::{CapFacts, Picture, cap_csv, cap_markdown, cap_page, cap_svg, figures, sentence};
-use reports::{RunDetail, run_page, write_campaign, write_cap, write_page};
+use stormglass_reports::campaign::{campaign_markdown, campaign_page, coverage_svg, speed_svg};
+use stormglass_reports::cap::{CapFacts, Picture, cap_csv, cap_markdown, cap_page, cap_svg, figures, sentence};
+use stormglass_reports::{RunDetail, run_page, write_campaign, write_cap, write_page};
 
 use crate::support::{empty_run, hostile_detail, hostile_run, small_campaign, small_cap, stormy_detail, stormy_run};
 

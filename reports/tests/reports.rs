@@ -3,8 +3,8 @@
 //! The golden files are in `snapshots/`: a report that reads differently shows there as a diff. To accept it, run the
 //! tests once more with `INSTA_UPDATE=always`.
 
-use reports::facts::Verdict;
-use reports::{RunFacts, Style, latency_svg, markdown, text, timeline_svg, write};
+use stormglass_reports::facts::Verdict;
+use stormglass_reports::{RunFacts, Style, latency_svg, markdown, text, timeline_svg, write};
 
 use crate::support::{empty_run, hostile_run, stormy_run};
 
@@ -107,7 +107,7 @@ fn the_timeline_names_every_fault_and_marks_every_kind_of_anomaly() {
 fn every_outcome_has_a_bar_in_each_bucket_in_which_it_occurred() {
     let facts = stormy_run();
     let [timeline, _] = pictures(&facts);
-    let expected = |outcome: fn(&reports::facts::BucketFact) -> u64| {
+    let expected = |outcome: fn(&stormglass_reports::facts::BucketFact) -> u64| {
         facts.throughput.iter().filter(|bucket| outcome(bucket) > 0).count() + 1
     };
     assert_eq!(shapes(&timeline, "rect", "#56B4E9"), expected(|bucket| bucket.ok));

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_network::Guard;
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
+use stormglass_protocol::network::Guard;
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{ClusterWorld, NodeId};
 

@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use stormglass_metadata::Conflict;
-use stormglass_protocol::outcome::{Error, ErrorCode, Outcome};
-use stormglass_protocol::ring::has_partitioner;
+use stormglass_metadata::ring::has_partitioner;
+use stormglass_model::outcome::{Error, ErrorCode, Outcome};
 
 use crate::requester::{LocalNode, Pool, Requester, Session};
 

@@ -30,13 +30,15 @@ mod seeds;
 mod stream;
 
 pub use bytes::Bytes;
-#[doc(inline)]
-pub use stormglass_api::{Change, Condition, Cursor, MigrationReport, NotACursor, Requirement, Returned, Unconverted};
 pub use stormglass_model::documents::{Comparison, Decimal, DocumentError, Patch};
+pub use stormglass_model::outcome::{ConsistencyReport, Error, ErrorCode, Level, Outcome};
 pub use stormglass_model::versioning::{Expiry, Stamp, TransactionId};
 pub use stormglass_model::{cells, limits};
-pub use stormglass_network::Guard;
-pub use stormglass_protocol::outcome::{ConsistencyReport, Error, ErrorCode, Level, Outcome};
+#[doc(inline)]
+pub use stormglass_protocol::api::{
+    Change, Condition, Cursor, MigrationReport, NotACursor, Requirement, Returned, Unconverted,
+};
+pub use stormglass_protocol::network::Guard;
 pub use stormglass_world::{NodeId, WallTime};
 
 pub use self::builder::Builder;

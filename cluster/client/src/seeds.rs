@@ -13,11 +13,10 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use stormglass_metadata::Answer;
-use stormglass_metadata::Request;
-use stormglass_network::{Ending, EventHook, Guard, NetworkEvent, RealClusterWorld, TcpNetwork, TcpSettings};
-use stormglass_protocol::outcome::{Error, ErrorCode};
-use stormglass_real_world::RealWorld;
+use stormglass_metadata::{Answer, Request};
+use stormglass_model::outcome::{Error, ErrorCode};
+use stormglass_protocol::network::{Ending, EventHook, Guard, NetworkEvent, RealClusterWorld, TcpNetwork, TcpSettings};
+use stormglass_world::real::RealWorld;
 use stormglass_world::{AnyClusterWorld, ClientId, NodeId, Peer, World};
 use tokio::task::JoinSet;
 

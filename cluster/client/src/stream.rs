@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
 use stormglass_world::any::BoxFuture;
 
 /// One page, and the request for the next unless it is the last.

@@ -2,11 +2,9 @@
 //! Each command declares its own arguments next to its code.
 
 use std::path::Path;
-use std::pin::Pin;
-use std::process::ExitCode;
 
 use clap::error::ErrorKind;
-use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::arguments::inapplicable;
 use crate::cluster::arguments::Cluster;
@@ -15,7 +13,6 @@ use crate::data::arguments::{Delete, Get, Put};
 use crate::data::scan::Scan;
 use crate::diagnose::health::Health;
 use crate::diagnose::ring::Ring;
-use crate::error::Failed;
 use crate::keyspace::arguments::Keyspace;
 use crate::serve::arguments::Serve;
 use crate::serve::local::{self, Local};
@@ -24,7 +21,7 @@ use crate::storage::arguments::{
 };
 
 /// The headings of `stormglass --help`.
-pub const GROUPS: [(&str, &[&str]); 9] = [
+const GROUPS: [(&str, &[&str]); 9] = [
     ("Run a node", &["serve", "local", "demo"]),
     (
         "Read and write data",
@@ -55,58 +52,31 @@ pub const GROUPS: [(&str, &[&str]); 9] = [
     ("Install", &["completions", "manuals"]),
 ];
 
-/// A command that has begun.
-pub type Running = Pin<Box<dyn Future<Output = Result<ExitCode, Failed>>>>;
-
-/// Whether a command may use credentials, and the command.
-pub type Parsed = (bool, Running);
-
-/// The commands of a package that depends on this one.
-pub struct Extension {
-    /// Adds them to the program.
-    pub declare: fn(clap::Command) -> clap::Command,
-    /// Reads the program's arguments. `json` is the global option.
-    pub parse: fn(matches: &ArgMatches, json: bool) -> Result<Parsed, clap::Error>,
-}
-
 /// The whole command line.
-pub fn declaration(extension: &Extension) -> clap::Command {
-    stormglass_help::with_pastable_examples((extension.declare)(Command::augment_subcommands(Arguments::command())))
-}
-
-/// The command that was asked for.
-pub(crate) enum Chosen {
-    Own(Box<Command>),
-    Extension { uses_credentials: bool, running: Running },
+pub(crate) fn declaration() -> clap::Command {
+    stormglass_text::help::with_pastable_examples(Command::augment_subcommands(Arguments::command()))
 }
 
 /// Parses the arguments of this process, and refuses those that have no effect.
-pub(crate) fn parse(extension: &Extension) -> Result<(Arguments, Chosen), clap::Error> {
-    let mut declared = with_groups(declaration(extension));
+pub(crate) fn parse() -> Result<(Arguments, Command), clap::Error> {
+    let mut declared = with_groups(declaration());
     let matches = declared.try_get_matches_from_mut(local::with_long_options(std::env::args_os()))?;
     if let Some(complaint) = inapplicable::find(&declared, &matches) {
         return Err(clap::Error::raw(ErrorKind::ArgumentConflict, format!("{complaint}\n")));
     }
-    let arguments = Arguments::from_arg_matches(&matches)?;
-    let command = if matches.subcommand_name().is_some_and(Command::has_subcommand) {
-        Chosen::Own(Box::new(Command::from_arg_matches(&matches)?))
-    } else {
-        let (uses_credentials, running) = (extension.parse)(&matches, arguments.json)?;
-        Chosen::Extension { uses_credentials, running }
-    };
-    Ok((arguments, command))
+    Ok((Arguments::from_arg_matches(&matches)?, Command::from_arg_matches(&matches)?))
 }
 
 /// Lists the commands under their headings.
-pub fn with_groups(command: clap::Command) -> clap::Command {
-    stormglass_help::with_groups(command, &GROUPS)
+fn with_groups(command: clap::Command) -> clap::Command {
+    stormglass_text::help::with_groups(command, &GROUPS)
 }
 
 /// A Dynamo-style database node and its administration tools.
 #[derive(Debug, Parser)]
 #[command(
     name = "stormglass",
-    version = stormglass_help::BUILD,
+    version = crate::BUILD,
     max_term_width = 100,
     subcommand_required = true,
     arg_required_else_help = true,
@@ -239,6 +209,14 @@ pub(crate) enum Command {
     Backups(Backups),
     /// Restore a backup into a new data directory, verifying all checksums.
     Restore(Restore),
+    /// Run a local cluster and inject failures from a page in your browser.
+    Demo(crate::demo::Arguments),
+    /// Generate load, record acknowledged writes, and verify them later.
+    Bench(Box<crate::bench::arguments::Bench>),
+    /// Measure the database's behavior on this machine. Each experiment's --help says what it shows.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass experiment filters --keys 100000")]
+    Experiment(crate::experiment::Experiment),
     /// Create a CA, and certificates for nodes and clients.
     #[command(subcommand)]
     #[command(after_help = "Example:\n  stormglass cert init n1=db1.example n2=db2.example n3=db3.example")]
@@ -286,6 +264,34 @@ impl Command {
         use Command::{Manuals, Relink, Restore, Serve, Statistics, Verify};
         let is_offline = matches!(self, Inspect(_) | Verify(_) | Explain(_) | Statistics(_) | Flush(_) | Relink(_))
             || matches!(self, Checkpoint(_) | Backup(_) | Backups(_) | Restore(_));
-        !(is_offline || matches!(self, Serve(_) | Self::Local(_) | Cert(_) | Completions { .. } | Manuals { .. }))
+        let starts_nodes = matches!(self, Serve(_) | Self::Local(_) | Self::Demo(_) | Self::Experiment(_));
+        !(is_offline || starts_nodes || matches!(self, Cert(_) | Completions { .. } | Manuals { .. }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_command_is_in_exactly_one_group() {
+        let command = declaration();
+        let mut declared: Vec<&str> = command.get_subcommands().map(|command| command.get_name()).collect();
+        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.iter().copied()).collect();
+        declared.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, declared, "update GROUPS");
+    }
+
+    #[test]
+    fn the_help_fits_80_columns_and_only_the_top_level_has_groups() {
+        let mut command = with_groups(declaration());
+        let help = command.render_help().to_string();
+        assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
+        assert!(
+            help.contains("Read and write data:\n  get         Read a key's value\n") && help.contains("--json"),
+            "{help}"
+        );
+        assert!(!command.find_subcommand_mut("cluster").unwrap().render_help().to_string().contains("Run a node:"));
     }
 }

@@ -21,13 +21,13 @@ use crate::output::print;
 
 /// A client's world, and the node that answers at `address`.
 #[inline(never)]
-pub fn dial(address: &str) -> Pending<'_, Result<(RealClusterWorld, NodeId), Failed>> {
+pub(crate) fn dial(address: &str) -> Pending<'_, Result<(RealClusterWorld, NodeId), Failed>> {
     Box::pin(async move { Ok(members::dial(address).await?) })
 }
 
 /// A client connected to the node at `address`.
 #[inline(never)]
-pub fn connect(address: &str) -> Pending<'_, Result<Client, Failed>> {
+pub(crate) fn connect(address: &str) -> Pending<'_, Result<Client, Failed>> {
     Box::pin(async move {
         let (world, node) = dial(address).await?;
         Ok(members::pinned(world, node))
@@ -84,7 +84,7 @@ pub(crate) const LOOK: Duration = Duration::from_millis(20);
 
 /// The metadata of the cluster that the node belongs to.
 #[inline(never)]
-pub fn admin(asked: &Asked) -> Pending<'_, Result<Admin, Failed>> {
+pub(crate) fn admin(asked: &Asked) -> Pending<'_, Result<Admin, Failed>> {
     Box::pin(async move { Ok(Admin::new(connect(&asked.address).await?, asked.timeout)) })
 }
 
@@ -123,7 +123,7 @@ pub(crate) async fn change(command: Command, asked: &Asked, json: bool) -> Resul
 
 /// Commits a metadata change and returns its Raft log index.
 #[inline(never)]
-pub fn commit(command: Command, asked: &Asked) -> Pending<'_, Result<u64, Failed>> {
+pub(crate) fn commit(command: Command, asked: &Asked) -> Pending<'_, Result<u64, Failed>> {
     Box::pin(async move { Ok(admin(asked).await?.commit(command).await?) })
 }
 
@@ -172,7 +172,7 @@ pub(crate) fn print_entry(summary: &str, index: u64, json: bool) -> ExitCode {
 }
 
 /// Polls until `look` returns a value or the timeout expires.
-pub async fn wait_for<T>(timeout: Duration, mut look: impl AsyncFnMut() -> Option<T>) -> Option<T> {
+pub(crate) async fn wait_for<T>(timeout: Duration, mut look: impl AsyncFnMut() -> Option<T>) -> Option<T> {
     let until = tokio::time::Instant::now() + timeout;
     loop {
         let found = look().await;

@@ -28,7 +28,7 @@ fn exit_code_of(code: ErrorCode) -> u8 {
 
 /// A command failure.
 #[derive(Debug)]
-pub struct Failed {
+pub(crate) struct Failed {
     code: ErrorCode,
     exit_code: u8,
     message: String,
@@ -36,7 +36,7 @@ pub struct Failed {
 
 impl Failed {
     /// A failure with the exit code that belongs to `code`.
-    pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
+    pub(crate) fn new(code: ErrorCode, message: impl Into<String>) -> Self {
         Self { code, exit_code: exit_code_of(code), message: message.into() }
     }
 
@@ -46,17 +46,17 @@ impl Failed {
     }
 
     /// A condition or a check failed.
-    pub fn check(message: impl Into<String>) -> Self {
+    pub(crate) fn check(message: impl Into<String>) -> Self {
         Self::new(ErrorCode::ConditionFailed, message)
     }
 
     /// Invalid input or usage.
-    pub fn usage(message: impl Into<String>) -> Self {
+    pub(crate) fn usage(message: impl Into<String>) -> Self {
         Self::new(ErrorCode::InvalidRequest, message)
     }
 
     /// A node, a disk or the operating system failed.
-    pub fn environment(message: impl Into<String>) -> Self {
+    pub(crate) fn environment(message: impl Into<String>) -> Self {
         Self::new(ErrorCode::Unavailable, message)
     }
 
@@ -66,7 +66,7 @@ impl Failed {
     }
 
     /// The message, without the code.
-    pub fn message(&self) -> &str {
+    pub(crate) fn message(&self) -> &str {
         &self.message
     }
 
@@ -80,7 +80,7 @@ impl Failed {
     }
 
     /// Whether this is an environment failure, such as an unreachable node.
-    pub fn is_of_environment(&self) -> bool {
+    pub(crate) fn is_of_environment(&self) -> bool {
         self.exit_code == UNAVAILABLE
     }
 
@@ -190,11 +190,13 @@ impl From<stormglass_server::Error> for Failed {
     }
 }
 
-impl From<stormglass_archive::Error> for Failed {
-    fn from(error: stormglass_archive::Error) -> Self {
+impl From<stormglass_server::archive::Error> for Failed {
+    fn from(error: stormglass_server::archive::Error) -> Self {
         match error {
-            stormglass_archive::Error::Folder(error) => checked(error),
-            stormglass_archive::Error::Damaged { .. } => Self::negative(ErrorCode::CorruptData, error.to_string()),
+            stormglass_server::archive::Error::Folder(error) => checked(error),
+            stormglass_server::archive::Error::Damaged { .. } => {
+                Self::negative(ErrorCode::CorruptData, error.to_string())
+            }
             _ => Self::environment(error.to_string()),
         }
     }

@@ -1,10 +1,11 @@
-//! The commands of `stormglass` that run and operate a node. This is one of the two places that choose a concrete `World`
+//! The commands of `stormglass`. This is one of the two places that choose a concrete `World`
 //! implementation; the other is the simulator.
 //!
 //! The modules, each depending only on those below it:
 //!
 //! ```text
 //!   command_line                                           the top-level commands and their help
+//!   bench, demo, experiment, processes                     generate load; start nodes for it
 //!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
 //!   security, manuals                                      certificates and principals; generated files
 //!   bulk                                                   batches, import and export
@@ -22,20 +23,24 @@
     reason = "the production program: the real world is wired here"
 )]
 
-pub mod arguments;
+mod arguments;
+mod bench;
 mod boxed;
 mod bucket;
 mod bulk;
-pub mod cluster;
-pub mod command_line;
-pub mod connection;
-pub mod data;
+mod cluster;
+mod command_line;
+mod connection;
+mod data;
+mod demo;
 mod diagnose;
-pub mod error;
+mod error;
+mod experiment;
 mod files;
 mod keyspace;
 mod manuals;
-pub mod output;
+mod output;
+mod processes;
 mod security;
 mod serve;
 mod storage;
@@ -47,7 +52,7 @@ use stormglass_node::outcome::{ErrorCode, LevelError};
 
 use crate::boxed::boxed;
 use crate::cluster::{metadata, repair};
-use crate::command_line::{Arguments, Chosen, Command, Extension, declaration};
+use crate::command_line::{Arguments, Command, declaration};
 use crate::data::{cells, documents, embedded, keys, scan};
 use crate::diagnose::ring::{self, Ring};
 use crate::diagnose::{health, hot};
@@ -55,23 +60,26 @@ use crate::error::Failed;
 use crate::storage::inspect::inspect;
 use crate::storage::{backup, maintenance, statistics};
 
+/// The version, and the commit of a release build.
+const BUILD: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("STORMGLASS_BUILD"), ")");
+
 /// Runs the command given on the command line, and returns its exit code.
-pub fn main(extension: &Extension) -> ExitCode {
-    let (arguments, chosen) = match command_line::parse(extension) {
+pub fn main() -> ExitCode {
+    let (arguments, command) = match command_line::parse() {
         Ok(parsed) => parsed,
         Err(error) => return usage_error(&error),
     };
     let json = arguments.json;
-    let mut builder = match &chosen {
+    let mut builder = match command {
         // A test waits for each response, and handing its request to another thread would cost more than executing it.
-        Chosen::Own(command) if matches!(**command, Command::Local(_)) => tokio::runtime::Builder::new_current_thread(),
+        Command::Local(_) => tokio::runtime::Builder::new_current_thread(),
         _ => tokio::runtime::Builder::new_multi_thread(),
     };
     let runtime = match builder.enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return Failed::environment(format!("cannot start the async runtime: {error}")).report(json),
     };
-    let done = runtime.block_on(run(arguments, chosen, extension));
+    let done = runtime.block_on(run(arguments, command));
     // A blocked I/O thread must not keep a finished program alive.
     runtime.shutdown_background();
     match done.and_then(error::conclude) {
@@ -93,27 +101,20 @@ fn usage_error(error: &clap::Error) -> ExitCode {
     Failed::new(code, text.trim_start_matches("error: ").trim_end()).report(true)
 }
 
-async fn run(arguments: Arguments, chosen: Chosen, extension: &Extension) -> Result<ExitCode, Failed> {
-    let uses_credentials = match &chosen {
-        Chosen::Own(command) => command.uses_credentials(),
-        Chosen::Extension { uses_credentials, .. } => *uses_credentials,
-    };
-    if uses_credentials { arguments.credentials.apply() } else { arguments.credentials.refuse() }?;
-    match chosen {
-        Chosen::Own(command) => dispatch(*command, extension, arguments.json).await,
-        Chosen::Extension { running, .. } => running.await,
-    }
+async fn run(arguments: Arguments, command: Command) -> Result<ExitCode, Failed> {
+    if command.uses_credentials() { arguments.credentials.apply() } else { arguments.credentials.refuse() }?;
+    dispatch(command, arguments.json).await
 }
 
-async fn dispatch(command: Command, extension: &Extension, json: bool) -> Result<ExitCode, Failed> {
+async fn dispatch(command: Command, json: bool) -> Result<ExitCode, Failed> {
     let written = command.written_directories();
     written.first().into_iter().for_each(|directory| files::keep_private(directory));
     let _owners = files::Owners::of(written);
     match command {
         Command::Cert(command) => security::cert::cert(&command, json),
         Command::Access(command) => boxed(security::access::access(&command, json)).await,
-        Command::Completions { shell } => Ok(manuals::completions(declaration(extension), shell, json)),
-        Command::Manuals { directory } => manuals::manuals(declaration(extension), &directory, json),
+        Command::Completions { shell } => Ok(manuals::completions(declaration(), shell, json)),
+        Command::Manuals { directory } => manuals::manuals(declaration(), &directory, json),
         Command::Serve(serve) => boxed(serve::serve(&serve, json)).await,
         Command::Local(local) => boxed(serve::local::local(&local, json)).await,
         Command::Get(get) => match get.target.data.clone() {
@@ -162,6 +163,9 @@ async fn dispatch(command: Command, extension: &Extension, json: bool) -> Result
         Command::Checkpoint(checkpoint) => boxed(backup::checkpoint(&checkpoint, json)).await,
         Command::Backup(backup) => boxed(backup::backup(&backup, json)).await,
         Command::Backups(backups) => boxed(backup::backups(&backups, json)).await,
+        Command::Bench(arguments) => boxed(bench::bench(&arguments, json)).await,
+        Command::Demo(arguments) => boxed(demo::run(&arguments, json)).await,
+        Command::Experiment(experiment) => boxed(experiment::run(experiment, json)).await,
         Command::Restore(restore) => boxed(backup::restore(&restore, json)).await,
     }
 }

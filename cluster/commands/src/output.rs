@@ -8,13 +8,13 @@ use std::sync::OnceLock;
 
 use stormglass_node::coordinator::{ConsistencyReport, Level, Said};
 
-pub(crate) use stormglass_help::wrapped_at;
+pub(crate) use stormglass_text::help::wrapped_at;
 
 /// The first failure to write to standard output.
 static UNWRITTEN: OnceLock<io::Error> = OnceLock::new();
 
 /// Prints one line of results to standard output.
-pub fn print(line: &str) {
+pub(crate) fn print(line: &str) {
     if let Err(error) = write_line(&mut io::stdout().lock(), line) {
         // Keep only the first error.
         let _ = UNWRITTEN.set(error);
@@ -22,7 +22,7 @@ pub fn print(line: &str) {
 }
 
 /// Prints one diagnostic line to standard error, ignoring write errors.
-pub fn say(line: &str) {
+pub(crate) fn say(line: &str) {
     let _ = write_line(&mut io::stderr().lock(), line);
 }
 
@@ -102,11 +102,11 @@ pub(crate) fn counted(count: u64, one: &str, many: &str) -> String {
 }
 
 /// Wraps text at 80 columns.
-pub fn wrapped(text: &str) -> Vec<String> {
+pub(crate) fn wrapped(text: &str) -> Vec<String> {
     wrapped_at(text, 80)
 }
 
 /// `part / whole`, rounded to three decimals; `None` if `whole` is 0.
-pub fn ratio(part: u64, whole: u64) -> Option<f64> {
+pub(crate) fn ratio(part: u64, whole: u64) -> Option<f64> {
     (whole > 0).then(|| (part as f64 / whole as f64 * 1000.0).round() / 1000.0)
 }

@@ -22,4 +22,4 @@ mod table;
 
 pub use endpoint::{BODY_BYTES_MAX, Endpoint, Response};
 pub use error::{Error, ErrorKind};
-use stormglass_items::{error, expression, request, value};
+use stormglass_model::items::{error, expression, request, value};

@@ -30,11 +30,12 @@ use std::time::Duration;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use engine::Db;
 use serde::de::DeserializeOwned;
-use stormglass_metadata::{Answer, Founding, GroupStatus, Keyspace, Keyspaces, Kind, PLACEMENT_PREFIX};
-use stormglass_metadata::{Request, Response};
-use stormglass_protocol::access::Principals;
-use stormglass_protocol::outcome::{Cause, Error, ErrorCode};
-use stormglass_protocol::ring::Placement;
+use stormglass_metadata::ring::Placement;
+use stormglass_metadata::{
+    Answer, Founding, GroupStatus, Keyspace, Keyspaces, Kind, PLACEMENT_PREFIX, Request, Response,
+};
+use stormglass_model::access::Principals;
+use stormglass_model::outcome::{Cause, Error, ErrorCode};
 use stormglass_protocol::rpc::{Exchanges, Lineage};
 use stormglass_protocol::wire::{self, GroupMessage, MetadataAsk, MetadataReply};
 use stormglass_raft::Stored;

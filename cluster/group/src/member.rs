@@ -37,11 +37,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_metadata::{Answer, Diverged, GroupStatus, Member, Metadata, PeerIdentity};
-use stormglass_metadata::{Command, Request, Response};
+use stormglass_metadata::ring::Placement;
+use stormglass_metadata::{Answer, Command, Diverged, GroupStatus, Member, Metadata, PeerIdentity, Request, Response};
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_protocol::message::Message;
-use stormglass_protocol::outcome::{Error, ErrorCode};
-use stormglass_protocol::ring::Placement;
 use stormglass_protocol::rpc::Lineage;
 use stormglass_protocol::wire::{Acknowledgements, GroupMessage, IdentityReply, Responder, SPEAK_VERSION};
 use stormglass_raft::{Machine, MessageBody, Outputs, Settings};

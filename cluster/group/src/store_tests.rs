@@ -3,7 +3,7 @@
 
 use stormglass_metadata::{Command, Founding, Member, Proposal};
 use stormglass_raft::{Body, Entry as LogEntry, Membership};
-use stormglass_real_world::RealWorld;
+use stormglass_world::real::RealWorld;
 
 use super::*;
 

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_metadata::Member;
-use stormglass_protocol::ring::data_centre;
+use stormglass_metadata::ring::data_centre;
 use stormglass_raft::{Membership, Status};
 use stormglass_world::{Limit, NodeId};
 

@@ -8,11 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::replica_set::majority;
-use stormglass_protocol::ring::{PartitionId, Placement, PlacementError};
 use stormglass_world::NodeId;
 
 use crate::machine::Keyspaces;
+use crate::replica_set::majority;
+use crate::ring::{PartitionId, Placement, PlacementError};
 
 /// The coverage of the keyspaces that share a replication factor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -99,7 +99,7 @@ impl fmt::Display for Coverage {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use stormglass_protocol::replica_set::NewDisk;
+    use crate::replica_set::NewDisk;
 
     fn of(replication: usize, excluded: &[u16], rebuilding: &[u16]) -> Coverage {
         let disks = rebuilding.iter().map(|node| (NodeId(*node), NewDisk { disk: 2, instead_of: 1 })).collect();

@@ -10,7 +10,7 @@
 //!   features       backup, feed, healing, hints, repair: each with its rules, and its worker or handler
 //!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
 //!                  coordinator (quorums), replica (local rows), data_model and worker (the traits of kinds and jobs)
-//!   algorithms     flow (overload); streaming plans, SWIM and rollback detection are in `stormglass-group`
+//!   algorithms     flow (overload), register (CASPaxos); streaming plans, SWIM and rollback detection are in `stormglass-group`
 //!   foundations    telemetry, config, documents (schemas), key_locks, relay
 //! ```
 //!
@@ -43,6 +43,7 @@ pub mod key_locks;
 mod kinds;
 pub mod metadata;
 pub mod node;
+mod register;
 mod relay;
 mod repair;
 pub mod replica;
@@ -56,17 +57,18 @@ mod worker;
 mod workers;
 pub mod world;
 
-use stormglass_api as api;
-pub use stormglass_api::maintenance;
 pub use stormglass_client as client;
 pub use stormglass_group::transfer;
 use stormglass_group::{swim, witness};
+pub use stormglass_metadata::{Feature, replica_set, ring};
+pub use stormglass_model::{access, outcome};
 pub use stormglass_model::{cells, limits, tables, versioning};
 use stormglass_model::{internal_keys, order};
-pub use stormglass_protocol::{Feature, access, outcome, replica_set, ring, wire};
+use stormglass_protocol::api;
+pub use stormglass_protocol::api::maintenance;
+pub use stormglass_protocol::wire;
 use stormglass_protocol::{message, rpc};
 #[doc(inline)]
 pub use stormglass_raft as raft;
-use stormglass_register as register;
 use telemetry::{hot, status};
 pub use telemetry::{metrics, system, vitals};

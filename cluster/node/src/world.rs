@@ -2,5 +2,6 @@
 //! all four.
 
 #[doc(inline)]
-pub use stormglass_network::{self as real, contract};
+pub use stormglass_protocol::network as real;
+pub use stormglass_protocol::network::contract;
 pub use stormglass_world::{ClientId, ClusterWorld, MAX_FRAME_BYTES, Network, NodeId, Peer, network};

@@ -5,6 +5,7 @@
 //!   metrics       Prometheus metrics
 //!   diagnostics   the cluster overview, and the explanation of a slow read
 //!   admin         keyspace administration shared with the command line
+//!   archive       scheduled backups, and their copies in an object store
 //!   members       connections to the other nodes
 //!   security      a secured node's connections, tokens and audit log
 //!   tls           certificates: loading, reloading, verifying and issuing
@@ -16,6 +17,7 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "the HTTP server uses real sockets and timers")]
 
 pub mod admin;
+pub mod archive;
 pub mod diagnostics;
 mod error;
 pub mod http;

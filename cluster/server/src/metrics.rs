@@ -277,7 +277,7 @@ pub(crate) async fn of<W: ClusterWorld>(
     vitals: &Vitals,
     security: Option<&NodeSecurity>,
     responses: &Responses,
-    backups: &stormglass_archive::Report,
+    backups: &crate::archive::Report,
 ) -> Vec<Metric> {
     let (engine, (reads, writes)) = (node.engine_statistics(), node.latencies());
     let streaming = node.filling().unwrap_or_default();

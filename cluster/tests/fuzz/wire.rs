@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use cluster::cells::Resume;
-use stormglass_api::{Kind, Reply, Request};
+use stormglass_protocol::api::{Kind, Reply, Request};
 use stormglass_protocol::message::{Call, Message, Return};
 
 use super::inputs::Inputs;

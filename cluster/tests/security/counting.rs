@@ -12,7 +12,7 @@ use super::routes::ROUTES;
 use super::secured::Secured;
 use crate::support::{PATIENCE, lacks};
 
-const TABLE: &str = include_str!("../../api/src/requests/mod.rs");
+const TABLE: &str = include_str!("../../protocol/src/api/requests/mod.rs");
 
 /// The types whose operation has another name than the type.
 const OPERATIONS: [(&str, &str); 5] = [

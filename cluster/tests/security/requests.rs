@@ -13,7 +13,7 @@ use cluster::world::real::{Ending, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, Network, NodeId, Peer};
 use engine::world::Rng;
 use serde_json::json;
-use stormglass_api::{self as api, Request};
+use stormglass_protocol::api::{self, Request};
 use stormglass_protocol::message::{Call, Header, Message, ReplicaRequest};
 use stormglass_server::security::{BearerToken, ClientSecurity};
 use stormglass_server::tls::{Role, Tls};

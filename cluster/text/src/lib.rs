@@ -3,9 +3,12 @@
 //!
 //! ```text
 //!   decoding   bytes to UTF-8          yaml   the limits of a YAML text, and the causes of its errors
+//!   help       the layout of `--help`, behind the feature `help`
 //! ```
 
 mod decoding;
+#[cfg(feature = "help")]
+pub mod help;
 mod yaml;
 
 pub use self::decoding::{Decoded, decode, without_mark};

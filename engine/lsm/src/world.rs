@@ -5,7 +5,7 @@
 //! (`cluster::world`). There are two implementations:
 //!
 //! ```text
-//!   world::real          tokio, the file system, OS entropy          wired in cluster/src/bin/stormglass
+//!   world::real          tokio, the file system, OS entropy          wired in cluster/commands
 //!   sim::world           one thread, virtual time, seeded faults     wired in sim/runtime/src/node.rs
 //! ```
 //!
@@ -15,7 +15,7 @@
 //! A world also decides whether to trigger rare but legal behaviour ([`Buggify`]). The real one never does.
 
 #[doc(inline)]
-pub use stormglass_real_world as real;
+pub use stormglass_world::real;
 
 pub use stormglass_world::{
     Access, Buggify, Clock, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Instant, Limit,

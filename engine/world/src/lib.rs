@@ -7,6 +7,7 @@
 //!   buggify                   rare but legal behaviour          contract   checks that an implementation keeps the guarantees
 //!   observer                  probes, invariants and limits     quantity   sizes and counts with units
 //!   any                       type-erased worlds, for code that is compiled once
+//!   real                      the production world, behind the feature `real`
 //!   transient                 small buffers that share an allocation
 //!   failed_jobs               how often the failures of a background job are logged
 //! ```
@@ -26,6 +27,8 @@ pub mod network;
 pub mod observer;
 mod outcome;
 pub mod quantity;
+#[cfg(any(feature = "real", test))]
+pub mod real;
 pub mod rng;
 #[doc(hidden)]
 pub mod send_queue;

@@ -1,10 +1,12 @@
 //! Test runs: one like the standard scenario, an empty one, and an oversized one.
 
-use reports::RunFacts;
-use reports::campaign::{CampaignFacts, ResultLine};
-use reports::cap::{AGE_CLASSES, CapCell, CapFacts, CapFault, CapRun, TheoryFact};
-use reports::detail::{AnswerFact, ConsistencyFact, MessageFact, MessagesFact, OperationFact, OutcomeFact, RunDetail};
-use reports::facts::{
+use stormglass_reports::RunFacts;
+use stormglass_reports::campaign::{CampaignFacts, ResultLine};
+use stormglass_reports::cap::{AGE_CLASSES, CapCell, CapFacts, CapFault, CapRun, TheoryFact};
+use stormglass_reports::detail::{
+    AnswerFact, ConsistencyFact, MessageFact, MessagesFact, OperationFact, OutcomeFact, RunDetail,
+};
+use stormglass_reports::facts::{
     AnomalyFact, BucketFact, CounterFact, ExpectationFact, FaultFact, Held, KindFact, LatencyFact, PhaseFact, Verdict,
     speed_ratio,
 };

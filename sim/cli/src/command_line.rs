@@ -18,14 +18,14 @@ const GROUPS: [(&str, &[&str]); 7] = [
 
 /// The whole command line.
 pub(crate) fn declaration() -> clap::Command {
-    stormglass_help::with_groups(stormglass_help::with_pastable_examples(Arguments::command()), &GROUPS)
+    stormglass_text::help::with_groups(stormglass_text::help::with_pastable_examples(Arguments::command()), &GROUPS)
 }
 
 /// Deterministic simulation testing for Stormglass: runs the real database code with faults chosen by a seed.
 #[derive(Debug, Parser)]
 #[command(
     name = "storm",
-    version = stormglass_help::BUILD,
+    version = crate::BUILD,
     max_term_width = 100,
     after_help = "Exit codes: 0 all checks passed; 1 an expectation failed, or too little happened to prove anything; 2 invalid input \
     or usage; 3 environment failure; 4 undecided within the given bound.\n\n\

@@ -53,6 +53,9 @@ pub use stormglass_runner::world::CountingAllocator;
 
 use command_line::{Arguments, Command};
 
+/// The version, and the commit of a release build.
+const BUILD: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("STORMGLASS_BUILD"), ")");
+
 const IS_LINUX: bool = cfg!(target_os = "linux");
 
 /// Runs the command given on the command line, and returns its exit code.

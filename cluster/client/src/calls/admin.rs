@@ -3,11 +3,10 @@
 
 use bytes::Bytes;
 use serde_json::Value;
-use stormglass_api::MigrationReport;
-use stormglass_api::maintenance::{MaintenanceReport, MaintenanceTask};
-use stormglass_metadata::Request;
-use stormglass_metadata::{Answer, Metadata};
-use stormglass_protocol::outcome::Error;
+use stormglass_metadata::{Answer, Metadata, Request};
+use stormglass_model::outcome::Error;
+use stormglass_protocol::api::MigrationReport;
+use stormglass_protocol::api::maintenance::{MaintenanceReport, MaintenanceTask};
 use stormglass_protocol::wire::{HotState, IndexState, MigrationState, RepairState};
 
 use super::Call;

@@ -2,7 +2,7 @@
 //! A batch is not atomic: each item has its own result, and the call itself fails only if no item was sent.
 
 use bytes::Bytes;
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
 
 use super::options::{awaitable, options};
 use super::{Call, copy};

@@ -2,7 +2,7 @@
 //! They are written one by one or in a batch, and read by row, family, column and time.
 
 use stormglass_model::cells::{Address, Deleted, Selection};
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
 use stormglass_world::any::BoxFuture;
 
 use super::options::{awaitable, options};

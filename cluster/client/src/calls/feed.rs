@@ -1,8 +1,8 @@
 //! A keyspace's change feed, as a stream or page by page.
 //! Its place survives an error, so a reader that continues misses nothing.
 
-use stormglass_api::Cursor;
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
+use stormglass_protocol::api::Cursor;
 use stormglass_world::any::BoxFuture;
 
 use super::Call;

@@ -16,9 +16,9 @@ mod writes;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::WriteOptions;
 use stormglass_model::documents::DocumentError;
-use stormglass_protocol::outcome::{ConsistencyReport, Error, ErrorCode, Level};
+use stormglass_model::outcome::{ConsistencyReport, Error, ErrorCode, Level};
+use stormglass_protocol::api::WriteOptions;
 
 pub use self::admin::Admin;
 pub use self::batches::{GetBatch, WriteBatch};

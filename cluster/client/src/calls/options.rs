@@ -12,7 +12,7 @@ macro_rules! options {
     };
     (level) => {
         /// The consistency level, instead of the keyspace's.
-        pub fn level(mut self, level: impl Into<Option<stormglass_protocol::outcome::Level>>) -> Self {
+        pub fn level(mut self, level: impl Into<Option<stormglass_model::outcome::Level>>) -> Self {
             self.call.level = level.into();
             self
         }
@@ -77,7 +77,7 @@ macro_rules! awaitable {
     };
     ($call:ident -> $output:ty, |$name:ident| $future:expr) => {
         impl IntoFuture for $call {
-            type Output = Result<$output, stormglass_protocol::outcome::Error>;
+            type Output = Result<$output, stormglass_model::outcome::Error>;
             type IntoFuture = stormglass_world::any::BoxFuture<'static, Self::Output>;
 
             #[inline(never)]

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use serde_json::Value;
 use stormglass_model::documents::{Comparison, DocumentError, Refinement};
 use stormglass_model::limits::MAX_SCAN_ROWS;
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
 use stormglass_world::any::BoxFuture;
 
 use super::options::{awaitable, options};

@@ -1,7 +1,7 @@
 //! Transactions on the keys of any linearizable keyspaces.
 //! A cancellation is an error, unless the caller asks for the reason of each item.
 
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
 use stormglass_world::any::BoxFuture;
 
 use super::Call;

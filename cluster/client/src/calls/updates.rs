@@ -2,10 +2,10 @@
 //! The node applies them to the current value, so concurrent ones do not conflict.
 
 use bytes::Bytes;
-use stormglass_api::Returned;
 use stormglass_model::documents::{Decimal, DocumentError, Modification, Patch};
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_model::versioning::Stamp;
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_protocol::api::Returned;
 use stormglass_world::any::BoxFuture;
 
 use super::options::{awaitable, options};

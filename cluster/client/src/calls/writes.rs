@@ -2,9 +2,9 @@
 //! A failed condition is an error, so that `?` cannot pass over a write that was not applied.
 
 use bytes::Bytes;
-use stormglass_api::Condition;
+use stormglass_model::outcome::Error;
 use stormglass_model::versioning::Stamp;
-use stormglass_protocol::outcome::Error;
+use stormglass_protocol::api::Condition;
 
 use super::options::{awaitable, options};
 use super::{Call, Detailed, copy};

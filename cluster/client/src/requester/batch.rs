@@ -7,14 +7,14 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{
+use stormglass_model::cells::Address;
+use stormglass_model::limits::{check_key, check_value};
+use stormglass_model::outcome::{Error, ErrorCode, Level};
+use stormglass_model::versioning::{Expiry, Stamp};
+use stormglass_protocol::api::{
     Condition, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, WriteBatch, WriteItem, WriteOptions, WriteReply,
     check_batch,
 };
-use stormglass_model::cells::Address;
-use stormglass_model::limits::{check_key, check_value};
-use stormglass_model::versioning::{Expiry, Stamp};
-use stormglass_protocol::outcome::{Error, ErrorCode, Level};
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{Clock, Instant, World};
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use stormglass_model::cells::{Address, Resume, Selection};
-use stormglass_protocol::outcome::{Error, Level, Reported};
+use stormglass_model::outcome::{Error, Level, Reported};
 use stormglass_protocol::wire::{CellsCost, ClientCells};
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{Clock, World};

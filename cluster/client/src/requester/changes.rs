@@ -9,12 +9,12 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{
+use stormglass_model::limits;
+use stormglass_model::outcome::{Error, ErrorCode, Level, Reported};
+use stormglass_model::versioning::Stamp;
+use stormglass_protocol::api::{
     ChangeReply, Condition, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, WriteOptions,
 };
-use stormglass_model::limits;
-use stormglass_model::versioning::Stamp;
-use stormglass_protocol::outcome::{Error, ErrorCode, Level, Reported};
 use stormglass_protocol::wire::ClientChange;
 use stormglass_world::any::BoxFuture;
 

@@ -1,9 +1,9 @@
 //! Sends a request to one node and waits for its reply, for a requester that has the network to itself.
 //! It never sends a request again.
 
-use stormglass_api::{Kind, Reply};
+use stormglass_model::outcome::Reported;
+use stormglass_protocol::api::{Kind, Reply};
 use stormglass_protocol::message::{Call, Header, Message};
-use stormglass_protocol::outcome::Reported;
 use stormglass_world::{AnyClusterWorld, ClusterWorld, Network, NodeId, Peer};
 
 /// The request numbers of a requester without a pool.

@@ -5,10 +5,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{Condition, GetReply, RegisterCommand, RegisterOperation, RegisterReply, Returned};
 use stormglass_model::documents::{Decimal, DocumentError, Modification, Patch};
+use stormglass_model::outcome::{Level, Reported};
 use stormglass_model::versioning::Stamp;
-use stormglass_protocol::outcome::{Level, Reported};
+use stormglass_protocol::api::{Condition, GetReply, RegisterCommand, RegisterOperation, RegisterReply, Returned};
 use stormglass_world::any::BoxFuture;
 
 use super::{Requester, Versioned};

@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{BuildStatus, Change, Cursor, FeedPage, ReadFeed, malformed};
-use stormglass_protocol::outcome::{Error, ErrorCode};
-use stormglass_protocol::ring::Placement;
+use stormglass_metadata::ring::Placement;
+use stormglass_model::outcome::{Error, ErrorCode};
+use stormglass_protocol::api::{BuildStatus, Change, Cursor, FeedPage, ReadFeed, malformed};
 use stormglass_world::any::BoxFuture;
 
 use super::pool::placement_of;
@@ -178,5 +178,5 @@ impl Requester {
 }
 
 fn of_read(error: Error) -> Error {
-    error.with_outcome(stormglass_protocol::outcome::Outcome::NotApplied)
+    error.with_outcome(stormglass_model::outcome::Outcome::NotApplied)
 }

@@ -6,8 +6,8 @@
 
 use std::time::Duration;
 
-use stormglass_api::{Change, Cursor};
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
+use stormglass_protocol::api::{Change, Cursor};
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{Clock, World};
 

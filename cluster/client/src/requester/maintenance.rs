@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use stormglass_api::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
-use stormglass_protocol::outcome::{Error, ErrorCode, FailureKind};
+use stormglass_model::outcome::{Error, ErrorCode, FailureKind};
+use stormglass_protocol::api::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
 use stormglass_protocol::rpc::new_origin;
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{Clock, World};

@@ -32,11 +32,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{self as api, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
-use stormglass_metadata::{self as metadata, Answer, Keyspace};
+use stormglass_metadata as metadata;
+use stormglass_metadata::{Answer, Keyspace};
 use stormglass_model::limits;
+use stormglass_model::outcome::{Cause, Error, ErrorCode, Level, Reported};
 use stormglass_model::versioning::{Expiry, Stamp};
-use stormglass_protocol::outcome::{Cause, Error, ErrorCode, Level, Reported};
+use stormglass_protocol::api::{self, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
 use stormglass_protocol::wire::{self, BackupState, HotState, RepairState};
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{AnyClusterWorld, Clock, ClusterWorld, NodeId, World};

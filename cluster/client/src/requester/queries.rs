@@ -6,8 +6,8 @@
 
 use std::time::Duration;
 
-use stormglass_api::{IndexStatus, MigrationReport, MigrationReportRequest};
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
+use stormglass_protocol::api::{IndexStatus, MigrationReport, MigrationReportRequest};
 use stormglass_protocol::wire::{IndexState, MigrationState};
 use stormglass_world::any::BoxFuture;
 

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::GetReply;
 use stormglass_model::limits;
+use stormglass_model::outcome::{Level, Reported};
 use stormglass_model::versioning::{Expires, Stamp};
-use stormglass_protocol::outcome::{Level, Reported};
+use stormglass_protocol::api::GetReply;
 use stormglass_protocol::wire::{ClientGet, SiblingValues};
 use stormglass_world::WallTime;
 use stormglass_world::any::BoxFuture;

@@ -8,13 +8,13 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{Page, PageRow, ReadPage};
 use stormglass_model::documents::{DocumentError, Refinement};
 use stormglass_model::limits::MAX_SCAN_ROWS;
 use stormglass_model::order::Order;
+use stormglass_model::outcome::{Error, Level, Reported};
 use stormglass_model::versioning::Stamp;
+use stormglass_protocol::api::{Page, PageRow, ReadPage};
 use stormglass_protocol::message::KeyRange;
-use stormglass_protocol::outcome::{Error, Level, Reported};
 use stormglass_protocol::wire::{IndexQuery, QueryCost};
 use stormglass_world::WallTime;
 use stormglass_world::any::BoxFuture;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde_json::Value;
-use stormglass_api::SystemTable;
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
+use stormglass_protocol::api::SystemTable;
 use stormglass_world::any::BoxFuture;
 
 use super::Requester;

@@ -5,9 +5,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_metadata::Request;
-use stormglass_metadata::{Answer, Keyspace, Metadata, PLACEMENT_PREFIX, TARGETS};
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_metadata::{Answer, Keyspace, Metadata, PLACEMENT_PREFIX, Request, TARGETS};
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_world::any::BoxFuture;
 
 use super::{Requester, malformed};

@@ -10,13 +10,13 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{
-    ItemReply, RegisterCommand, RegisterOperation, RegisterRequest, Requirement, TransactRequest, malformed,
-};
 use stormglass_model::documents::{Decimal, Modification, Patch};
 use stormglass_model::limits::{self, MAX_BATCH_BYTES, MAX_TRANSACTION_BYTES, MAX_TRANSACTION_ITEMS};
+use stormglass_model::outcome::{Error, ErrorCode, Level};
 use stormglass_model::versioning::{Expiry, Stamp, TransactionId};
-use stormglass_protocol::outcome::{Error, ErrorCode, Level};
+use stormglass_protocol::api::{
+    ItemReply, RegisterCommand, RegisterOperation, RegisterRequest, Requirement, TransactRequest, malformed,
+};
 use stormglass_world::WallTime;
 use stormglass_world::any::BoxFuture;
 
@@ -63,7 +63,7 @@ impl Item {
     /// Writes an item of a table by an encoded change. One that fails cancels the transaction, like a requirement.
     #[doc(hidden)]
     pub fn change_item(table: impl Into<String>, key: impl Into<Bytes>, change: Bytes) -> Self {
-        Self::new(table, key, RegisterOperation::ChangeItem(change, stormglass_api::Returned::Nothing))
+        Self::new(table, key, RegisterOperation::ChangeItem(change, stormglass_protocol::api::Returned::Nothing))
     }
 
     /// Cancels the transaction unless the key meets this requirement, and all earlier ones.

@@ -30,7 +30,7 @@ pub(crate) enum CacheName {
 /// Engine options. Omitted options keep the engine's defaults.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Engine, with --data")]
-pub struct EngineArguments {
+pub(crate) struct EngineArguments {
     /// Compaction strategy: leveled, tiered, lazy-leveled or fifo, with optional fields, as in leveled,fanout=8,table_bytes=33554432.
     #[arg(long, requires = "data", value_name = "NAME", value_parser = parse_strategy)]
     pub(crate) strategy: Option<Strategy>,
@@ -62,7 +62,7 @@ pub struct EngineArguments {
 
 impl EngineArguments {
     /// The engine's options.
-    pub fn options(&self, create_if_missing: bool) -> Options {
+    pub(crate) fn options(&self, create_if_missing: bool) -> Options {
         let default = Options::default();
         let memtable_bytes = self.memtable.unwrap_or(default.memtable_bytes);
         // With only `--memory`, cap the memtable at a quarter of it, which is the default ratio.
@@ -96,7 +96,7 @@ impl EngineArguments {
 }
 
 /// Reads a number of bytes such as `4096`, `64KiB`, `256MiB`, `1GB`.
-pub fn parse_bytes(text: &str) -> Result<usize, String> {
+pub(crate) fn parse_bytes(text: &str) -> Result<usize, String> {
     usize::try_from(engine::quantity::bytes(text)?).map_err(|_| format!("size `{text}` is too large"))
 }
 

@@ -1,7 +1,7 @@
 //! Arguments that several command groups share.
 //! Values are parsed without I/O where possible; clap rejects invalid ones with exit code 2.
 
-pub mod engine;
+pub(crate) mod engine;
 pub(crate) mod inapplicable;
 
 use std::io::Read as _;
@@ -24,7 +24,7 @@ pub(crate) const USUAL_NODE: &str = "127.0.0.1:7101";
 pub(crate) const NODE_VARIABLE: &str = "STORMGLASS_NODE";
 
 /// The default node, for commands that must know whether `--node` was given as a flag.
-pub fn usual_node() -> String {
+pub(crate) fn usual_node() -> String {
     std::env::var(NODE_VARIABLE).unwrap_or_else(|_| USUAL_NODE.to_string())
 }
 
@@ -84,7 +84,7 @@ impl Once {
 
 /// The node that a command is sent to.
 #[derive(Debug, Clone, Args)]
-pub struct Asked {
+pub(crate) struct Asked {
     /// Any node of the cluster, as HOST:PORT. Of several, separated by commas, the first that answers is used.
     #[arg(long = "node", value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
     pub address: String,

@@ -13,7 +13,7 @@ use futures_util::TryStreamExt as _;
 use object_store::aws::AmazonS3;
 use object_store::prefix::PrefixStore;
 use object_store::{ObjectStore as _, ObjectStoreExt as _, RetryConfig};
-use stormglass_archive::{Error, Object, Store};
+use stormglass_server::archive::{Error, Object, Store};
 use stormglass_world::any::BoxFuture;
 
 use self::location::Location;

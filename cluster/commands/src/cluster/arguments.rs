@@ -173,7 +173,7 @@ pub(crate) struct RestoreCluster {
 }
 
 #[derive(Debug, Args)]
-pub struct Init {
+pub(crate) struct Init {
     /// The initial members and their addresses, such as n1=10.0.0.1:7101.
     #[arg(required = true, value_name = "NODE=HOST:PORT", value_parser = parse_member)]
     pub members: Vec<(NodeId, String)>,

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use engine::world::real::RealWorld;
-use stormglass_archive::{Catalog, Error, Index, StoredBackup};
 use stormglass_node::outcome::ErrorCode;
+use stormglass_server::archive::{Catalog, Error, Index, StoredBackup};
 use stormglass_world::AnyWorld;
 
 use super::arguments::RestoreCluster;
@@ -61,7 +61,7 @@ pub(super) async fn download(url: &str, arguments: &RestoreCluster, scratch: &Pa
             say(&format!(
                 "stormglass: downloading backup {number} of {node}, cluster {cluster:016x}, taken at {taken}"
             ));
-            stormglass_archive::download(&world, &bucket, part, &folder).await
+            stormglass_server::archive::download(&world, &bucket, part, &folder).await
         };
         match downloading.await {
             Err(Error::Damaged { .. }) if is_pruned(&bucket, &backup).await? => {

@@ -1,7 +1,7 @@
 //! `stormglass cluster`: initialization and membership. The submodules have the other commands that administer a cluster.
 //! Slow steps report progress on standard error; results go to standard output.
 
-pub mod arguments;
+pub(crate) mod arguments;
 mod backup;
 mod condition;
 mod download;
@@ -11,7 +11,7 @@ pub(crate) mod metadata;
 mod ok_to_stop;
 mod rebalance;
 mod recovery;
-pub mod repair;
+pub(crate) mod repair;
 mod restore;
 mod status;
 
@@ -131,7 +131,7 @@ async fn warn_of_absent_members(init: &Init, json: bool) -> Result<(), Failed> {
 }
 
 /// Initializes a cluster and waits for a leader. Returns the cluster id and the leader.
-pub async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
+pub(crate) async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
     let mut members = BTreeMap::new();
     for (node, address) in &init.members {
         let client = connect(address).await?;
@@ -219,7 +219,7 @@ async fn add(add: &Add, json: bool) -> Result<ExitCode, Failed> {
 }
 
 /// The metadata command that adds a node.
-pub fn added(node: NodeId, address: &str, zone: &str) -> Command {
+pub(crate) fn added(node: NodeId, address: &str, zone: &str) -> Command {
     let address = address.to_string();
     let zone = zone.to_string();
     if zone.is_empty() { Command::AddNode { node, address } } else { Command::AddNodeInZone { node, address, zone } }

@@ -80,7 +80,7 @@ pub(crate) async fn repair(repair: &Repair, json: bool) -> Result<ExitCode, Fail
 }
 
 /// Totals over the latest pass of every partition.
-pub struct Totals {
+pub(crate) struct Totals {
     /// Total partitions; `equal` counts those whose replicas match.
     partitions: usize,
     equal: usize,
@@ -91,13 +91,13 @@ pub struct Totals {
 }
 
 impl Totals {
-    pub fn is_equal(&self) -> bool {
+    pub(crate) fn is_equal(&self) -> bool {
         self.equal == self.partitions
     }
 }
 
 /// Runs a repair on all nodes and waits for it to finish.
-pub async fn repair_now(asked: &Asked, json: bool) -> Result<Totals, Failed> {
+pub(crate) async fn repair_now(asked: &Asked, json: bool) -> Result<Totals, Failed> {
     Ok(compare_now(asked, json).await?.totals())
 }
 

@@ -78,7 +78,7 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     written(call.detailed().await, &key, &put.target, json)
 }
 
-pub fn warn(warning: &str, json: bool) {
+pub(crate) fn warn(warning: &str, json: bool) {
     say(&if json { json!({ "warning": warning }).to_string() } else { format!("stormglass: warning: {warning}") });
 }
 

@@ -7,7 +7,7 @@ pub(crate) mod conditions;
 pub(crate) mod documents;
 pub(crate) mod embedded;
 pub(crate) mod increment;
-pub mod keys;
+pub(crate) mod keys;
 mod queries;
 pub(crate) mod scan;
 pub(crate) mod transact;

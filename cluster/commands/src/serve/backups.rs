@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_archive::{Connect, Error, Policy, Status};
 use stormglass_node::config::{ServeConfig, parse_duration};
 use stormglass_node::node::Node;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::archive::{Connect, Error, Policy, Status};
 use stormglass_server::members;
 use stormglass_world::any::AnyClusterWorld;
 use tokio::sync::watch;
@@ -73,7 +73,7 @@ pub(super) fn spawn(node: &Node<RealClusterWorld>, policy: &Policy, mut stop: wa
         })
     });
     let status = Status::default();
-    let running = stormglass_archive::run(node.erased(), policy.clone(), connect, status.clone());
+    let running = stormglass_server::archive::run(node.erased(), policy.clone(), connect, status.clone());
     tokio::spawn(async move {
         tokio::select! {
             biased;

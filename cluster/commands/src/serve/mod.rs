@@ -30,7 +30,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Recovery;
-use stormglass_help::BUILD;
 use stormglass_node::node::{Node, usual_backups_folder};
 use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::real::RealClusterWorld;
@@ -44,6 +43,7 @@ use self::monitor::Watch;
 use self::reopen::{Ended, Opening};
 use self::settings::Settings;
 use self::signals::Signals;
+use crate::BUILD;
 use crate::error::Failed;
 use crate::files::{Owners, keep_private};
 use crate::output::{print, say, wrapped};

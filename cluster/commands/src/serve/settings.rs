@@ -23,7 +23,7 @@ pub(super) struct Settings {
     pub(super) origins: Vec<Origin>,
     pub(super) access_keys: Option<AccessKeys>,
     pub(super) log_level: tracing::Level,
-    pub(super) backups: stormglass_archive::Policy,
+    pub(super) backups: stormglass_server::archive::Policy,
     tls: Option<Arc<Tls>>,
 }
 

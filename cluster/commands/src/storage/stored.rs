@@ -7,9 +7,9 @@ use std::time::{Duration, SystemTime};
 
 use engine::quantity::format_bytes;
 use serde::Serialize;
-use stormglass_archive::{Catalog, Error, Index, StoredBackup, Verifier};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
+use stormglass_server::archive::{Catalog, Error, Index, StoredBackup, Verifier};
 
 use super::arguments::Backups;
 use crate::bucket::Bucket;

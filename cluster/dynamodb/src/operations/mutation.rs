@@ -13,8 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_items::change;
-pub(super) use stormglass_items::draft::{Draft, Images, Verb};
+use stormglass_model::items::change;
+pub(super) use stormglass_model::items::draft::{Draft, Images, Verb};
 use stormglass_node::access::Need;
 
 use super::Call;

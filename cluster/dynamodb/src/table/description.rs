@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use stormglass_items::keys::KeySchema;
+use stormglass_model::items::keys::KeySchema;
 use stormglass_node::tables::KeyAttribute;
 
 use super::Stream;

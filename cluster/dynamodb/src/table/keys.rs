@@ -1,8 +1,8 @@
 //! Encodes the keys of a table's items, and projects items into its indexes.
-//! The checks are in `stormglass_items::keys`.
+//! The checks are in `stormglass_model::items::keys`.
 
 use bytes::Bytes;
-use stormglass_items::keys::{KeySchema, Refusal, check_index_keys, empty, mismatch, payload};
+use stormglass_model::items::keys::{KeySchema, Refusal, check_index_keys, empty, mismatch, payload};
 use stormglass_node::tables::{self, KeyAttribute};
 
 use super::{Index, Table};

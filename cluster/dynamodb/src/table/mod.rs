@@ -12,7 +12,7 @@ mod keys;
 mod ranges;
 mod stream;
 
-pub(crate) use stormglass_items::keys::{KeySchema, Refusal, mismatch};
+pub(crate) use stormglass_model::items::keys::{KeySchema, Refusal, mismatch};
 use stormglass_node::metadata::TableDefinition;
 use stormglass_node::tables::KeyAttribute;
 

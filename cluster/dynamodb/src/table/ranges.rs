@@ -3,7 +3,7 @@
 //! A position is a key of the table, or in an index an index value followed by the key (`stormglass_node::tables`).
 
 use bytes::Bytes;
-use stormglass_items::keys::{empty, payload};
+use stormglass_model::items::keys::{empty, payload};
 use stormglass_node::tables::{self, KeyAttribute};
 
 use super::{Index, KeySchema, Table};

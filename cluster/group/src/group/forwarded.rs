@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stormglass_metadata::{Answer, Command, Request, Response};
-use stormglass_protocol::outcome::Error;
+use stormglass_model::outcome::Error;
 use stormglass_world::NodeId;
 
 #[derive(Serialize, Deserialize)]
@@ -89,7 +89,7 @@ pub(super) fn decode_response(json: &[u8]) -> serde_json::Result<Response> {
 
 #[cfg(test)]
 mod tests {
-    use stormglass_protocol::outcome::ErrorCode;
+    use stormglass_model::outcome::ErrorCode;
 
     use super::*;
 

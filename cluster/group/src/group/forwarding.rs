@@ -153,7 +153,7 @@ mod tests {
     use std::task::{Context, Poll, Waker};
 
     use stormglass_metadata::Answer;
-    use stormglass_protocol::outcome::ErrorCode;
+    use stormglass_model::outcome::ErrorCode;
 
     use super::*;
 

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use stormglass_protocol::ring::has_partitioner;
+use stormglass_metadata::ring::has_partitioner;
 use stormglass_world::Clock;
 
 use super::Group;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_protocol::rpc::Lineage;
 use tokio::sync::oneshot;
 

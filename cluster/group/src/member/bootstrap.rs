@@ -11,10 +11,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use stormglass_metadata::Response;
-use stormglass_metadata::{Answer, Founding, Member, PeerIdentity, newest_protocol_version_of};
+use stormglass_metadata::{Answer, Founding, Member, PeerIdentity, Response, newest_protocol_version_of};
+use stormglass_model::outcome::ErrorCode;
 use stormglass_protocol::message::Message;
-use stormglass_protocol::outcome::ErrorCode;
 use stormglass_protocol::wire::{IdentityReply, Responder, SPEAK_VERSION};
 use stormglass_world::NodeId;
 

@@ -3,9 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_metadata::Command;
-use stormglass_metadata::Refused;
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_metadata::{Command, Refused};
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_world::NodeId;
 
 use super::addresses::Addresses;

@@ -11,7 +11,7 @@
 
 use std::time::Duration;
 
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_protocol::wire::{LogPosition, PeerState};
 use stormglass_raft::{HardState, Membership, Snapshot, Stored};
 use stormglass_world::NodeId;

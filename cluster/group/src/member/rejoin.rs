@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use stormglass_metadata::for_clients;
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_protocol::wire::LogPosition;
 use stormglass_world::{Instant, NodeId};
 

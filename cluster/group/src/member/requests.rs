@@ -9,9 +9,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use stormglass_metadata::{Answer, Rejection, for_clients};
-use stormglass_metadata::{Command, Proposal, Response};
-use stormglass_protocol::outcome::ErrorCode;
+use stormglass_metadata::{Answer, Command, Proposal, Rejection, Response, for_clients};
+use stormglass_model::outcome::ErrorCode;
 use stormglass_raft::Refusal;
 use stormglass_world::{Clock, Instant, NodeId, World, probe};
 use tokio::sync::oneshot;

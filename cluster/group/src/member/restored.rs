@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stormglass_metadata::{Member, Metadata, PeerIdentity, RestoredDisk};
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_protocol::wire::{self, SPEAK_VERSION};
 use stormglass_world::{Instant, NodeId};
 

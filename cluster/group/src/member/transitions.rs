@@ -1,9 +1,8 @@
 //! The requests that replace a member's log or identity: bootstrap, recovery, rejoin, restart after a restore, and a reset of the disk.
 //! Each waits for the write in flight first. Whether one is allowed is decided in the file of its job.
 
-use stormglass_metadata::{Answer, Founding, Metadata};
-use stormglass_metadata::{RejoinMode, Response};
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_metadata::{Answer, Founding, Metadata, RejoinMode, Response};
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_raft::{Outputs, Stored};
 use stormglass_world::probe;
 use tokio::sync::oneshot;

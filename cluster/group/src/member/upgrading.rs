@@ -2,7 +2,7 @@
 //! `upgrade/census.rs` decides when.
 
 use stormglass_metadata::Command;
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_model::outcome::{Error, ErrorCode};
 
 use super::Participant;
 use crate::upgrade::{self, Census, Step};

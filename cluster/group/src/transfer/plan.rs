@@ -12,14 +12,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use stormglass_metadata::replica_set::Disk;
+use stormglass_metadata::ring::{Factor, Handover, KeyspaceGroup, PartitionId, Placement};
+use stormglass_metadata::{Command, SetSources};
+use stormglass_world::NodeId;
 
 use super::Progress;
 use super::set::{Cursor, Readiness, SetTransfer, Setback};
-use stormglass_metadata::Command;
-use stormglass_metadata::SetSources;
-use stormglass_protocol::replica_set::Disk;
-use stormglass_protocol::ring::{Factor, Handover, KeyspaceGroup, PartitionId, Placement};
-use stormglass_world::NodeId;
 
 /// A replica set.
 pub type SetId = (Factor, PartitionId);
@@ -258,8 +257,9 @@ fn grouped(sources: impl Iterator<Item = (SetId, NodeId)>) -> Vec<SetSources> {
 
 #[cfg(test)]
 mod tests {
+    use stormglass_metadata::replica_set::NewDisk;
+
     use super::*;
-    use stormglass_protocol::replica_set::NewDisk;
 
     /// The plan of n1 among three replicas, of which `wiped` are being rebuilt.
     fn plan(epoch: u64, wiped: &[u16], saved: Saved) -> Plan {

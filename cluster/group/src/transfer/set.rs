@@ -9,8 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-
-use stormglass_protocol::replica_set::{Configuration, Disk};
+use stormglass_metadata::replica_set::{Configuration, Disk};
 use stormglass_world::NodeId;
 
 /// Consecutive refusals after which a source counts as stalled.

@@ -11,8 +11,8 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use serde_json::Value;
+use stormglass_metadata::ring::Token;
 use stormglass_metadata::{Answer, Command, Founding, Member, Request};
-use stormglass_protocol::ring::Token;
 use stormglass_world::{AnyClusterWorld, Clock, NodeId, World};
 
 use crate::{Group, is_wildcard};

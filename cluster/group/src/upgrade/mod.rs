@@ -24,8 +24,8 @@
 mod census;
 pub mod fixed_ring;
 
+use stormglass_metadata::ring::{Handover, Placement};
 use stormglass_metadata::{Member, Metadata, OLDEST_SERVED_VERSION, newest_supported};
-use stormglass_protocol::ring::{Handover, Placement};
 
 pub(crate) use self::census::{Census, Step};
 

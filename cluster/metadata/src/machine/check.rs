@@ -3,8 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_protocol::replica_set::NewDisk;
-use stormglass_protocol::ring::Handover;
 use stormglass_world::NodeId;
 
 use super::disks::{Started, node_of};
@@ -21,6 +19,8 @@ use super::succession::Cluster;
 use super::table::{Table, Unreadable};
 use super::version::{FORMAT, check_format};
 use super::zones::ZONES;
+use crate::replica_set::NewDisk;
+use crate::ring::Handover;
 
 #[doc(hidden)]
 pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
@@ -58,7 +58,7 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             "schema" => is::<KeyspaceSchema>(document),
             "table" => is::<super::tables::TableDefinition>(document),
             "setting" => is::<Setting>(document),
-            "principal" => is::<stormglass_protocol::access::Principal>(document),
+            "principal" => is::<stormglass_model::access::Principal>(document),
             "gate" | "revoked" => is::<u64>(document),
             "client" => is::<Remembered>(document),
             "change" => is::<StoredChange>(document),

@@ -6,12 +6,10 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use stormglass_model::access::Principal;
 use stormglass_model::cells::Family;
 use stormglass_model::documents::IndexDefinition;
-use stormglass_protocol::Feature;
-use stormglass_protocol::access::Principal;
-use stormglass_protocol::outcome::{Error, ErrorCode};
-use stormglass_protocol::ring::PartitionId;
+use stormglass_model::outcome::{Error, ErrorCode};
 use stormglass_world::NodeId;
 
 use super::handover::SetSources;
@@ -19,6 +17,8 @@ use super::kinds::{KeyspaceSchema, Kind};
 use super::migrations::MigrationStep;
 use super::records::{Answer, Balance, ExpectedSetting, Founding, Keyspace, WriteOrder};
 use super::tables::TableDefinition;
+use crate::Feature;
+use crate::ring::PartitionId;
 
 /// A change to the metadata.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

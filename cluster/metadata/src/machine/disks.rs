@@ -16,7 +16,6 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::replica_set::NewDisk;
 use stormglass_world::NodeId;
 
 use super::handover::SetSources;
@@ -25,6 +24,7 @@ use super::records::{Member, Plan};
 use super::rules::Rule;
 use super::state::Metadata;
 use super::table::Table;
+use crate::replica_set::NewDisk;
 
 /// The latest incarnation of a node's disk.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

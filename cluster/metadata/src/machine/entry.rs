@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use stormglass_model::access::Principal;
 use stormglass_model::cells::Family;
-use stormglass_protocol::access::Principal;
 use stormglass_world::NodeId;
 
 use super::command::{Command, Proposal};

@@ -1,7 +1,7 @@
 //! The error codes of rejected commands.
 //! Codes are derived on each node and never stored.
 
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_model::outcome::{Error, ErrorCode};
 
 use super::command::Command;
 use super::outcome::{Reason, Refused};
@@ -99,9 +99,8 @@ mod tests {
     use stormglass_world::NodeId;
 
     use super::*;
-    use crate::Proposal;
-    use crate::Rejection;
     use crate::machine::records::{ExpectedSetting, Founding, Member};
+    use crate::{Proposal, Rejection};
 
     fn metadata(version: u32) -> Metadata {
         let member = Member { address: "h:1".into(), disk: 1, speaks: 1, ..Member::default() };
@@ -152,7 +151,7 @@ mod tests {
                 let first = rejected(&mut metadata, 2, command);
                 assert_eq!(
                     (first.code, first.kind, first.is_unknown()),
-                    (*code, stormglass_protocol::outcome::FailureKind::Refused, false),
+                    (*code, stormglass_model::outcome::FailureKind::Refused, false),
                     "{first}"
                 );
                 let hash = metadata.hash();

@@ -6,12 +6,12 @@
 //!
 //! Members without partitions do not count, so adding a node moves nothing, and `cluster replace` keeps the factor.
 
-use stormglass_protocol::ring::DATA_KEYSPACE;
 use stormglass_world::probe;
 
 use super::records::Keyspace;
 use super::state::Metadata;
 use super::succession::Cluster;
+use crate::ring::DATA_KEYSPACE;
 
 /// The lowest factor that has a majority without one node.
 pub(super) const FOLLOWED_MAX: usize = 3;

@@ -10,13 +10,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::ring::{Backlogs, Factor, Handover, KeyspaceGroup, PartitionId, Placement};
 use stormglass_world::{NodeId, probe};
 
 use super::outcome::{Done, Refused};
 use super::records::Plan;
 use super::rules::Rule;
 use super::state::Metadata;
+use crate::ring::{Backlogs, Factor, Handover, KeyspaceGroup, PartitionId, Placement};
 
 /// The record's name. Clients of build 161a69c read all names that start with `placement` and fail on an unknown one.
 pub(super) const HANDOVER: &str = "place-handover";

@@ -1,11 +1,8 @@
 //! The commands of cluster version 3, applied to the state machine:
 //! the version gate, pending sources, accepted losses, replication changes and truncation.
 
-use stormglass_protocol::wire::SPEAK_VERSION;
-
 use super::*;
-use crate::{CLUSTER_VERSION, Founding, Keyspace, Member};
-use crate::{Command, Proposal};
+use crate::{CLUSTER_VERSION, Command, Founding, Keyspace, Member, Proposal, SPEAK_VERSION};
 
 struct Log {
     metadata: Metadata,
@@ -191,11 +188,8 @@ fn the_replicas_that_stay_in_a_data_centre_read_the_set_when_it_loses_one_of_thr
         placement.all().find(|partition| placement.replicas(*partition).iter().filter(|node| node.0 <= 3).count() == 3);
     for handover in [None, Some(Handover::default())] {
         let is_upgraded = handover.is_some();
-        let arrangement = stormglass_protocol::ring::Arrangement {
-            moving: BTreeMap::clone(&moving),
-            handover,
-            ..placement.arrangement()
-        };
+        let arrangement =
+            crate::ring::Arrangement { moving: BTreeMap::clone(&moving), handover, ..placement.arrangement() };
         let moved = placement.clone().arranged(arrangement).unwrap();
         assert_eq!(moved.arrives(partition.unwrap(), NodeId(2)), is_upgraded);
     }
@@ -313,10 +307,7 @@ fn a_registered_model_stays_with_its_keyspace_until_the_drop() {
         log.apply(command);
         let keyspaces = log.metadata.keyspaces();
         assert_eq!(keyspaces.model("k"), Some("counter"));
-        assert!(
-            stormglass_protocol::ring::has_partitioner(keyspaces.get("k").unwrap().id),
-            "nodes must wait for the definition"
-        );
+        assert!(crate::ring::has_partitioner(keyspaces.get("k").unwrap().id), "nodes must wait for the definition");
     }
     log.apply(Command::DropKeyspace { name: "k".to_string() });
     assert_eq!(log.metadata.keyspaces().model("k"), None);

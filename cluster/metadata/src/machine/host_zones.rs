@@ -9,11 +9,11 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_protocol::Feature;
 use stormglass_world::{NodeId, probe};
 
 use super::records::Member;
 use super::state::Metadata;
+use crate::Feature;
 
 /// `None` for a member whose address is not known yet.
 fn zone_of_host(member: &Member) -> Option<String> {
@@ -108,7 +108,7 @@ mod tests {
 
     #[test]
     fn no_key_has_two_replicas_on_a_host_if_there_are_three() {
-        let metadata = founded(&["a", "A.", "b", "c"], stormglass_protocol::wire::SPEAK_VERSION);
+        let metadata = founded(&["a", "A.", "b", "c"], crate::SPEAK_VERSION);
         assert_eq!(metadata.version(), CLUSTER_VERSION);
         assert_eq!(zones(&metadata), ["/a", "/a", "", ""]);
         let placement = metadata.placement().unwrap();
@@ -121,13 +121,13 @@ mod tests {
 
     #[test]
     fn one_machine_and_an_earlier_cluster_version_have_no_zones() {
-        assert_eq!(zones(&founded(&["a", "a", "a"], stormglass_protocol::wire::SPEAK_VERSION)), ["", "", ""]);
+        assert_eq!(zones(&founded(&["a", "a", "a"], crate::SPEAK_VERSION)), ["", "", ""]);
         assert_eq!(zones(&founded(&["a", "a", "b"], 1)), ["", "", ""]);
     }
 
     #[test]
     fn a_joining_node_shares_the_zone_of_its_host() {
-        let mut metadata = founded(&["a", "b", "c"], stormglass_protocol::wire::SPEAK_VERSION);
+        let mut metadata = founded(&["a", "b", "c"], crate::SPEAK_VERSION);
         let command = Command::AddNode { node: NodeId(4), address: "b:4".to_string() };
         metadata.apply_entry(2, &Proposal { client: 1, sequence: 1, since: 1, at_micros: 0, command }).unwrap();
         assert_eq!(zones(&metadata), ["", "/b", "", "/b"]);

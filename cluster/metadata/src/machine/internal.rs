@@ -16,7 +16,6 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stormglass_model::documents::IndexDefinition;
 use stormglass_model::internal_keys;
-use stormglass_protocol::ring::with_partitioner;
 
 use super::kinds::Index;
 use super::outcome::{Done, Refused};
@@ -24,6 +23,7 @@ use super::records::{Conflict, Keyspace};
 use super::rules::Rule;
 use super::state::Metadata;
 use super::table::Table;
+use crate::ring::with_partitioner;
 
 /// The name of the keyspace of transaction records and idempotency keys.
 #[doc(hidden)]
@@ -344,13 +344,11 @@ pub(super) fn owner_of(name: &str) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
-    use stormglass_protocol::wire::SPEAK_VERSION;
     use stormglass_world::NodeId;
 
     use super::*;
-    use crate::Kind;
     use crate::machine::records::{Founding, Member};
-    use crate::{Command, Proposal};
+    use crate::{Command, Kind, Proposal, SPEAK_VERSION};
 
     fn apply(metadata: &mut Metadata, command: Command) -> bool {
         let index = metadata.documents("client/", "").count() as u64 + 1;

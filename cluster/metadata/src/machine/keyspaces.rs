@@ -13,7 +13,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use stormglass_model::cells::Former;
-use stormglass_protocol::ring::{DATA_KEYSPACE, PlacementError, has_partitioner, with_partitioner};
 
 use super::following::FOLLOWED_MAX;
 use super::internal::{Feed, INTERNAL_MODEL, Tracking, Uniqueness, is_internal};
@@ -27,6 +26,7 @@ use super::state::{Metadata, check_name};
 use super::succession::Cluster;
 use super::table::Table;
 use super::tables::TableDefinition;
+use crate::ring::{DATA_KEYSPACE, PlacementError, has_partitioner, with_partitioner};
 
 /// The catalog of named keyspaces at some log index.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -182,7 +182,7 @@ impl Keyspaces {
     /// show its keys to the readers of the default keyspace.
     #[doc(hidden)]
     pub fn label_of(&self, id: u32) -> Option<&str> {
-        if id == stormglass_protocol::ring::DATA_KEYSPACE { Some("") } else { self.name_of(id) }
+        if id == crate::ring::DATA_KEYSPACE { Some("") } else { self.name_of(id) }
     }
 
     /// Whether the name belongs to a dropped keyspace and has not been released.

@@ -13,12 +13,12 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use stormglass_model::cells::{Family, Former, Layout};
 use stormglass_model::documents::{IndexDefinition, IndexOn, MAX_SCHEMA_BYTES, Reshape};
-use stormglass_protocol::ring::with_partitioner;
 
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace, Plan};
 use super::rules::Rule;
 use super::state::{Metadata, check_name};
+use crate::ring::with_partitioner;
 
 /// Maximum number of indexes per keyspace. Each adds overhead to every write.
 const INDEXES_MAX: usize = 64;

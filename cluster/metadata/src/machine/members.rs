@@ -1,7 +1,6 @@
 //! The commands that add, move, drain and remove members.
 //! `disks.rs` has those about their disks, and `zones.rs` those about their zones.
 
-use stormglass_protocol::ring::{Placement, PlacementError};
 use stormglass_world::NodeId;
 
 use super::outcome::{Done, Refused};
@@ -9,6 +8,7 @@ use super::rebalance::weight_of;
 use super::records::Member;
 use super::rules::Rule;
 use super::state::Metadata;
+use crate::ring::{Placement, PlacementError};
 
 fn check_address(address: &str) -> Result<(), Refused> {
     let is_address =

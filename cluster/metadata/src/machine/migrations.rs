@@ -198,11 +198,10 @@ impl MigrationStep {
 
 #[cfg(test)]
 mod tests {
-    use stormglass_protocol::wire::SPEAK_VERSION;
     use stormglass_world::NodeId;
 
     use super::*;
-    use crate::{Founding, Keyspace, Member};
+    use crate::{Founding, Keyspace, Member, SPEAK_VERSION};
 
     #[test]
     fn the_next_migration_starts_from_a_restored_schema_version() {

@@ -85,5 +85,5 @@ pub use state::{Rejection, placement};
 pub use table::Unreadable;
 pub use tables::TABLE_MODEL;
 pub use tables::TableDefinition;
-pub use version::{CLUSTER_VERSION, OLDEST_SERVED_VERSION};
+pub use version::{CLUSTER_VERSION, OLDEST_SERVED_VERSION, SPEAK_VERSION};
 pub use version::{newest_protocol_version_of, newest_supported};

@@ -10,7 +10,6 @@
 
 use serde::{Deserialize, Serialize};
 use stormglass_model::cells::LayoutError;
-use stormglass_protocol::ring::{PartitionId, PlacementError};
 use stormglass_world::NodeId;
 
 use super::gates::gate_names;
@@ -21,6 +20,7 @@ use super::records::{Balance, ExpectedSetting, Setting};
 use super::rules::Rule;
 use super::state::{NAME_BYTES_MAX, VALUE_BYTES_MAX};
 use super::stored_text;
+use crate::ring::{PartitionId, PlacementError};
 
 /// Why a command was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]

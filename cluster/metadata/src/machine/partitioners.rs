@@ -7,9 +7,9 @@ use std::sync::Arc;
 use stormglass_model::cells::{Layout, Scopes};
 use stormglass_model::internal_keys;
 use stormglass_model::tables::token_of_key;
-use stormglass_protocol::ring::{PartitionId, Partitioner, Token};
 
 use super::{INTERNAL_MODEL, Kind, TABLE_MODEL};
+use crate::ring::{PartitionId, Partitioner, Token};
 
 /// The partitioner of a keyspace, whose `model` is set if it is none of [`Kind`]. `None` hashes the whole key.
 #[doc(hidden)]

@@ -2,7 +2,7 @@
 //!
 //! A change replaces a whole principal, on condition that it has not changed since the client read it.
 
-use stormglass_protocol::access::{Principal, Principals, check_principal_name};
+use stormglass_model::access::{Principal, Principals, check_principal_name};
 
 use super::outcome::{Done, Refused};
 use super::records::{ExpectedSetting, Setting};

@@ -4,13 +4,12 @@
 use std::collections::BTreeSet;
 
 use stormglass_model::documents::IndexDefinition;
-use stormglass_protocol::wire::SPEAK_VERSION;
 use stormglass_world::{NodeId, Rng};
 
 use super::command::{Command, Proposal};
 use super::records::{Conflict, Founding, Keyspace, Member};
 use super::state::Metadata;
-use crate::{Balance, Kind};
+use crate::{Balance, Kind, SPEAK_VERSION};
 
 const NODES_MAX: u64 = 7;
 const COMMANDS: usize = 60;

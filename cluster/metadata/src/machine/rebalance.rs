@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::ring::{Arrangement, PartitionId, moves, preference_lists};
 use stormglass_world::NodeId;
 
 use super::command::Command;
@@ -26,6 +25,7 @@ use super::rules::Rule;
 use super::state::Metadata;
 use super::table::{Table, Unreadable};
 use super::zones::{ZONES, zones};
+use crate::ring::{Arrangement, PartitionId, moves, preference_lists};
 
 pub(super) const BALANCE: &str = "balance";
 pub(super) const OWNERS: &str = "placement-owners";
@@ -388,8 +388,7 @@ mod tests {
 
     use super::super::records::Founding;
     use super::*;
-    use crate::Proposal;
-    use crate::Rejection;
+    use crate::{Proposal, Rejection};
 
     /// Applies each command as a log entry from a new client.
     struct Tried(Metadata, u64);

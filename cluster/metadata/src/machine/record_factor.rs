@@ -5,11 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_protocol::ring::{DATA_KEYSPACE, Placement, preference_lists};
-
 use super::records::Conflict;
 use super::rules::Rule;
 use super::state::Metadata;
+use crate::ring::{DATA_KEYSPACE, Placement, preference_lists};
 
 /// The lowest factor that has a majority without one node.
 const TOLERANT: usize = 3;

@@ -41,7 +41,7 @@ pub struct Founding {
     pub follows_nodes: bool,
 }
 
-/// The inputs from which [`stormglass_protocol::ring::Placement`] is computed.
+/// The inputs from which [`crate::ring::Placement`] is computed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
     /// The placement epoch. Requests from another epoch are rejected.

@@ -10,8 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use stormglass_protocol::outcome::Level;
-use stormglass_protocol::ring::{DATA_KEYSPACE, Factor};
+use stormglass_model::outcome::Level;
 
 use super::command::Command;
 use super::internal::document_of;
@@ -19,6 +18,7 @@ use super::outcome::{Done, Refused};
 use super::records::{Balance, Keyspace, Plan};
 use super::state::Metadata;
 use super::stored_text::DEFAULT_KEYSPACE;
+use crate::ring::{DATA_KEYSPACE, Factor};
 
 #[doc(hidden)]
 pub const TARGETS: &str = "replication-targets";

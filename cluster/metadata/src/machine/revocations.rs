@@ -7,12 +7,11 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_protocol::Feature;
-
 use super::outcome::{Done, StoredChange};
 use super::principals::PRINCIPAL_PREFIX;
 use super::state::Metadata;
 use super::table::Table;
+use crate::Feature;
 
 const PREFIX: &str = "revoked/";
 

@@ -8,12 +8,12 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_protocol::ring::{Factor, KeyspaceGroup, PartitionId};
 use stormglass_world::probe;
 
 use super::outcome::{Done, Refused};
 use super::rules::Rule;
 use super::state::Metadata;
+use crate::ring::{Factor, KeyspaceGroup, PartitionId};
 
 type Groups = BTreeMap<Factor, KeyspaceGroup>;
 

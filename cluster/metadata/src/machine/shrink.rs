@@ -9,7 +9,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use stormglass_protocol::ring::{DATA_KEYSPACE, Factor, PartitionId, Placement, moves};
 use stormglass_world::NodeId;
 
 use super::command::Command;
@@ -17,6 +16,7 @@ use super::internal::TRANSACTIONS;
 use super::outcome::{Done, Refused};
 use super::rules::Rule;
 use super::state::Metadata;
+use crate::ring::{DATA_KEYSPACE, Factor, PartitionId, Placement, moves};
 
 impl Metadata {
     /// The factor of each keyspace, by id, and the one that it will have.
@@ -125,9 +125,8 @@ impl Metadata {
 
 #[cfg(test)]
 mod tests {
-    use stormglass_protocol::wire::SPEAK_VERSION;
-
     use super::*;
+    use crate::SPEAK_VERSION;
     use crate::machine::records::{Founding, Member};
 
     /// Every node is a replica of every key. Those from `first_lost` on are in another data centre.

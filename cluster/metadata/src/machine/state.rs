@@ -12,10 +12,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::Feature;
-use stormglass_protocol::access::Principals;
-use stormglass_protocol::outcome::Error;
-use stormglass_protocol::ring::{Arrangement, Placement, PlacementError};
+use stormglass_model::access::Principals;
+use stormglass_model::outcome::Error;
 use stormglass_world::observer::probe_named;
 use stormglass_world::{Limit, NodeId};
 
@@ -23,16 +21,17 @@ use super::check::check;
 use super::command::{Command, Proposal};
 use super::effects::{adds_data, affects_requests, places_records};
 use super::following::FOLLOWED_MAX;
-use super::host_zones;
 use super::keyspaces::Keyspaces;
 use super::outcome::{Done, Reason, Refused, StoredChange};
 use super::rebalance::{OWNERS, arrangement};
 use super::records::{ExpectedSetting, Founding, Member, Plan, Setting};
 use super::rules::Rule;
-use super::stored_text;
 use super::succession::Cluster;
 use super::table::{Table, Unreadable};
 use super::version::{newest_supported, record_version};
+use super::{host_zones, stored_text};
+use crate::Feature;
+use crate::ring::{Arrangement, Placement, PlacementError};
 
 /// Entries between sweeps of expired records in cluster version 1. Later versions use eight times this.
 const SWEEP_ENTRIES: Limit<u64> = Limit::new("entries between metadata sweeps", 1_024, 1);

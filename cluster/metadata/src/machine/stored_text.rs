@@ -6,11 +6,11 @@
 //! Limits and gate names are written out, and no error's `Display` is used, so that changes elsewhere cannot alter these bytes.
 
 use stormglass_model::cells::LayoutError;
-use stormglass_protocol::ring::PlacementError;
 
 use super::migrations::Turn;
 use super::outcome::{Done, Refused};
 use super::records::{Balance, ExpectedSetting, Setting};
+use crate::ring::PlacementError;
 
 /// The `gate` of [`Refused::TooOld`] for a build that does not support cluster version 3.
 pub(super) fn version_gate(version: u32) -> String {

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use stormglass_protocol::ring::PartitionId;
 use stormglass_world::NodeId;
 
 use super::*;
 use crate::machine::outcome::Reason;
+use crate::ring::PartitionId;
 
 fn other_setting(found: Option<&str>, expected: ExpectedSetting) -> Refused {
     let found = found.map(|value| Setting { value: value.into(), index: 4 });

@@ -2,12 +2,12 @@
 //! `member/recovery.rs` decides whether it may.
 
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::wire::LogPosition;
 
 use super::outcome::{Done, StoredChange};
 use super::records::{Plan, is_default};
 use super::rules::Rule;
 use super::state::Metadata;
+use crate::LogPosition;
 
 /// Keyspace ids skipped when a cluster is recovered from one node's state.
 const KEYSPACES_UNHEARD_OF: u32 = 1 << 10;

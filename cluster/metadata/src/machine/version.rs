@@ -13,8 +13,6 @@
 //! The version is set at bootstrap, or by an operator once every member supports it. The leader raises one below 5 by itself.
 
 use serde::{Deserialize, Serialize};
-use stormglass_protocol::Feature;
-use stormglass_protocol::ring::Handover;
 use stormglass_world::NodeId;
 
 use super::handover::HANDOVER;
@@ -24,6 +22,11 @@ use super::rules::Rule;
 use super::state::Metadata;
 use super::stored_text;
 use super::table::Table;
+use crate::Feature;
+use crate::ring::Handover;
+
+/// The protocol version of this build.
+pub const SPEAK_VERSION: u32 = 8;
 
 /// The newest cluster version of this build.
 pub const CLUSTER_VERSION: u32 = 6;

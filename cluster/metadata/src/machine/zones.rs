@@ -10,13 +10,13 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_protocol::ring::is_zone_name;
 use stormglass_world::NodeId;
 
 use super::outcome::{Done, Refused};
 use super::records::{Member, Plan};
 use super::state::Metadata;
 use super::table::Table;
+use crate::ring::is_zone_name;
 
 pub(super) const ZONES: &str = "placement-zones";
 
@@ -98,8 +98,7 @@ impl Metadata {
 mod tests {
     use super::*;
     use crate::machine::rebalance::{arrangement, arrangement_of};
-    use crate::{Balance, Founding};
-    use crate::{Command, Proposal};
+    use crate::{Balance, Command, Founding, Proposal};
 
     struct Tried(Metadata, u64);
 

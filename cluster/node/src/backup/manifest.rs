@@ -14,7 +14,7 @@ use engine::Error;
 use engine::world::{Access, Disk, DiskError, DiskErrorKind, File};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use stormglass_protocol::ring::{Placement, PlacementError};
+use stormglass_metadata::ring::{Placement, PlacementError};
 
 use super::Coverage;
 use crate::metadata::Keyspaces;

@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::backup::Checkpoint;
-use stormglass_protocol::ring::Placement;
+use stormglass_metadata::ring::Placement;
 use stormglass_world::{AnyWorld, Clock, Disk, DiskError, DiskErrorKind, Instant, Tasks, World};
 use tokio::sync::RwLock;
 

@@ -145,7 +145,7 @@ pub(crate) struct Coordinator {
     gone: Arc<DownNodes>,
     queues: Arc<proposal_queue::Queues>,
     last_replies: Arc<last_replies::LastReplies>,
-    vote_latency: Arc<stormglass_register::VoteLatency>,
+    vote_latency: Arc<crate::register::VoteLatency>,
     /// Since the last cluster-wide epoch.
     leaderships: Arc<leaderships::Leaderships>,
     proposers: Arc<proposers::Proposers>,

@@ -2,7 +2,8 @@
 //! Nothing here does I/O.
 
 use bytes::Bytes;
-use stormglass_items::change::{self as items, Decision};
+use stormglass_model::items::change as items;
+use stormglass_model::items::change::Decision;
 use stormglass_world::probe;
 
 use super::linearizable::unexpected;

@@ -1,8 +1,9 @@
 //! The encoding of a batch of writes to one replica, and of their replies.
 //! Each item is what would otherwise be a frame of its own.
 
+use stormglass_model::outcome::Cause;
+
 use super::{Claim, ReplicaReply, ReplicaRequest};
-use crate::outcome::Cause;
 use crate::wire::{self, MalformedMessage, ReplicaPut, ReplicaVote};
 
 /// The most writes in a batch.

@@ -9,8 +9,7 @@
 use prost::Message as _;
 
 use crate::message::{CellsRequest, IndexRange, Message, ReplicaReply, ReplicaRequest, ScanRequest};
-use crate::outcome::Error;
-use crate::wire::{self, Body, FoundBy, Presence, ReplicaFill, ReplicaScan, Version};
+use crate::wire::{self, Body, EncodedRefusal, FoundBy, Presence, ReplicaFill, ReplicaScan, Version};
 
 const INVENTORY: u32 = u32::MAX;
 const IN_VALUE_ORDER: u64 = 1 << 63;
@@ -99,7 +98,7 @@ pub(crate) fn from_body(body: Body) -> Message {
 impl From<ReplicaReply> for wire::ReplicaReply {
     fn from(reply: ReplicaReply) -> Self {
         Self {
-            refused: reply.refused.map(|error| error.to_wire()),
+            refused: reply.refused.as_ref().map(EncodedRefusal::of),
             row: reply.row,
             version: reply.unguarded_micros.map(|time| Version { time, node: 0 }).or(reply.version),
             rows: reply.rows,
@@ -118,7 +117,7 @@ impl From<wire::ReplicaReply> for ReplicaReply {
     /// Only the sender of the request knows whether `version` is a time, so it fills both fields.
     fn from(reply: wire::ReplicaReply) -> Self {
         Self {
-            refused: reply.refused.map(Error::from_wire),
+            refused: reply.refused.map(EncodedRefusal::into_error),
             newer_epoch: reply.newer_epoch,
             wall_micros: reply.wall_micros,
             unguarded_micros: reply.version.filter(|version| version.node == 0).map(|version| version.time),

@@ -2,8 +2,8 @@
 //! A request names its type with a tag.
 
 use bytes::Bytes;
+use stormglass_model::outcome::{Cause, Error, ErrorCode, FailureKind};
 
-use crate::outcome::{Cause, Error, ErrorCode, FailureKind};
 use crate::wire::Report;
 
 /// A request.
@@ -57,7 +57,9 @@ impl From<EncodedError> for Error {
     fn from(EncodedError { code, is_not_applied, message, kind, cause }: EncodedError) -> Self {
         let kind = FailureKind::from_wire(kind);
         let code = ErrorCode::named(&code).unwrap_or(kind.general_code());
-        Self { kind, cause: Cause::from_wire(cause), ..Self::not_applied(code, message).unknown_if(!is_not_applied) }
+        let mut error = Self::not_applied(code, message).unknown_if(!is_not_applied);
+        error.kind = kind;
+        error.with_cause(Cause::from_wire(cause))
     }
 }
 

@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use prost::Message as _;
 use stormglass_model::order::Order;
+use stormglass_model::outcome::Cause;
 use stormglass_model::versioning::digests::Elision;
 
 use super::outdated::OLDEST_CLIENT_VERSION;
 use super::{
     Call, Claim, Digests, Header, Inquiry, KeyRange, Message, ReplicaRequest, Return, SenderState, batch, body,
 };
-use crate::outcome::Cause;
 use crate::wire::{
     Acknowledgement, Acknowledgements, Body, LogPosition, MalformedMessage, Mark, PeerState, Responder, SPEAK_VERSION,
     StateHash,

@@ -23,7 +23,8 @@ pub use self::outdated::refuse_outdated_client;
 pub use self::replica::{
     CellsRequest, Claim, Digests, IndexRange, Inquiry, KeyRange, ReplicaReply, ReplicaRequest, ScanRequest,
 };
-use crate::ring::{DATA_KEYSPACE, Placement};
+use stormglass_metadata::ring::{DATA_KEYSPACE, Placement};
+
 use crate::wire::{
     Acknowledgements, GroupMessage, IdentityReply, Mark, MetadataAsk, MetadataReply, Responder, StateHash,
 };

@@ -3,8 +3,8 @@
 
 use bytes::Bytes;
 use prost::Message as _;
+use stormglass_model::outcome::{Error, ErrorCode};
 
-use crate::outcome::{Error, ErrorCode};
 use crate::wire::{EncodedRefusal, MalformedMessage, SPEAK_VERSION};
 
 /// The protocol version of 0.1.5.
@@ -29,5 +29,7 @@ struct Reply {
 /// The frame that refuses the request with this number, in the encoding that such a client reads.
 pub fn refuse_outdated_client(request: u64) -> Bytes {
     let error = Error::invalid(ErrorCode::UpgradeRequired, MalformedMessage::OutdatedClient(request));
-    Frame { version: SPEAK_VERSION, request, reply: Reply { refusal: error.to_wire() } }.encode_to_vec().into()
+    Frame { version: SPEAK_VERSION, request, reply: Reply { refusal: EncodedRefusal::of(&error) } }
+        .encode_to_vec()
+        .into()
 }

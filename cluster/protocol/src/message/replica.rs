@@ -3,10 +3,10 @@
 
 use bytes::Bytes;
 use stormglass_model::order::Order;
+use stormglass_model::outcome::{Cause, Error};
 use stormglass_model::versioning::digests::{Digest, Elision};
 use stormglass_world::Lane;
 
-use crate::outcome::{Cause, Error};
 use crate::wire::{
     CellsCost, ReplicaCells, ReplicaCompare, ReplicaCompared, ReplicaFill, ReplicaGet, ReplicaHeal, ReplicaHints,
     ReplicaMissing, ReplicaPut, ReplicaRow, ReplicaSettle, ReplicaUpdate, ReplicaVote, ReplicaVoted, Version,

@@ -3,10 +3,10 @@
 
 use std::assert_matches;
 
+use stormglass_model::outcome::{Cause, Error, ErrorCode};
 use stormglass_world::NodeId;
 
 use super::*;
-use crate::outcome::{Cause, Error, ErrorCode};
 use crate::wire::{self, Acknowledgement, MalformedMessage, SPEAK_VERSION};
 
 #[track_caller]

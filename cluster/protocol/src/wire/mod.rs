@@ -7,11 +7,12 @@ mod documents;
 mod group;
 mod messages;
 mod operators;
+mod outcomes;
 mod replicas;
 mod stamps;
 mod survival;
 
-pub use self::survival::{LogPosition, Mark, PeerState};
+pub use self::survival::{Mark, PeerState};
 pub use cells::*;
 pub use documents::*;
 pub use group::{Acknowledgement, Acknowledgements, Responder, StateHash};
@@ -19,11 +20,9 @@ pub use group::{Entry, GroupMessage, IdentityReply, Members, Restored, Said};
 pub use messages::*;
 pub use operators::*;
 pub use replicas::*;
+pub use stormglass_metadata::{LogPosition, SPEAK_VERSION};
 
 pub(crate) use body::{Body, EncodedRefusal, FoundBy, ReplicaReply, ReplicaScan};
-
-/// The protocol version of this build.
-pub const SPEAK_VERSION: u32 = 8;
 
 /// Why a frame cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -1,15 +1,7 @@
 //! What nodes tell each other so that none serves, and no command discards, while a peer knows more.
 //! These accompany other messages, and older builds ignore them.
 
-/// The last entry of a Raft log. Of two logs, the one with the greater position is more up to date.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, prost::Message, serde::Serialize, serde::Deserialize)]
-#[doc(hidden)]
-pub struct LogPosition {
-    #[prost(uint64, tag = "1")]
-    pub term: u64,
-    #[prost(uint64, tag = "2")]
-    pub index: u64,
-}
+use stormglass_metadata::LogPosition;
 
 /// A member's state, in its response to a probe.
 #[derive(Clone, Copy, PartialEq, prost::Message)]

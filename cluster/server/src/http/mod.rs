@@ -85,7 +85,7 @@ struct Served {
     /// The OpenAPI document, set once all routes are declared.
     openapi: OnceLock<String>,
     responses: Arc<Responses>,
-    backups: stormglass_archive::Status,
+    backups: crate::archive::Status,
     /// Ends the streams of events.
     stopping: watch::Sender<bool>,
 }
@@ -120,7 +120,7 @@ pub struct Listener {
     socket: TcpListener,
     site: Site,
     connections_max: usize,
-    backups: stormglass_archive::Status,
+    backups: crate::archive::Status,
 }
 
 impl Listener {
@@ -133,7 +133,7 @@ impl Listener {
     /// Adds the node's backup tasks to the metrics.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_backups(self, backups: stormglass_archive::Status) -> Self {
+    pub fn with_backups(self, backups: crate::archive::Status) -> Self {
         Self { backups, ..self }
     }
 
@@ -183,7 +183,7 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
             security,
         },
         connections_max: CONNECTIONS_MAX,
-        backups: stormglass_archive::Status::default(),
+        backups: crate::archive::Status::default(),
     })
 }
 

@@ -1,9 +1,8 @@
 //! The metrics of scheduled backups and of the backup store.
 //! Each has samples only on a node that is configured for it.
 
-use stormglass_archive::Report;
-
 use super::{Metric, counter, gauge, if_known, label};
+use crate::archive::Report;
 
 pub(super) fn of(report: &Report, now_micros: u64) -> [Metric; 7] {
     let failures = report.failures.iter().map(|(task, count)| (label("task", task.as_str()), *count as f64));

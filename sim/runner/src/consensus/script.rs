@@ -333,7 +333,7 @@ fn play(script: &str) -> String {
 
 #[test]
 fn every_script_produces_its_recorded_output() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../runner/src/consensus/scripts");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("runner/src/consensus/scripts");
     let mut scripts: Vec<_> = std::fs::read_dir(&folder)
         .expect("the scripts are readable")
         .map(|entry| entry.expect("the scripts are readable").path())

@@ -18,7 +18,7 @@ use cluster::outcome::Error;
 use cluster::ring::{KeyPlacement, Placement};
 use cluster::versioning::{MalformedRow, Row};
 use cluster::world::{ClientId, NodeId};
-use stormglass_api::Reply;
+use stormglass_protocol::api::Reply;
 
 use super::judge::{Judge, KnockOut};
 pub(super) use super::machine::EngineWrites;

@@ -20,7 +20,7 @@ use super::*;
 
 /// The entries of the library in this checkout.
 pub(super) fn entries() -> Vec<LibraryEntry> {
-    let entries = library(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios")).expect("it exists");
+    let entries = library(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios")).expect("it exists");
     entries.into_iter().map(|entry| entry.expect("every library scenario is valid")).collect()
 }
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use cluster::wire::{ReplicaPut, SPEAK_VERSION, Said};
 use cluster::world::Peer;
 use engine::world::observer;
-use stormglass_api::{RequestClass, describe_request};
+use stormglass_protocol::api::{RequestClass, describe_request};
 use stormglass_protocol::message::{Message, ReplicaRequest};
 use stormglass_runtime::{MessageClass, MessageKind, Protocol};
 
@@ -114,9 +114,9 @@ fn describe_replica_request(request: &ReplicaRequest) -> (MessageKind, &'static 
 
 #[cfg(test)]
 mod tests {
-    use cluster::wire::{self};
+    use cluster::wire;
     use cluster::world::{ClientId, NodeId};
-    use stormglass_api::Request;
+    use stormglass_protocol::api::Request;
 
     use super::*;
 

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
 
 use bytes::Bytes;
-use stormglass_archive::{Error, Object, Store};
 use stormglass_runtime::Simulator;
+use stormglass_server::archive::{Error, Object, Store};
 use stormglass_world::Rng;
 use stormglass_world::any::BoxFuture;
 

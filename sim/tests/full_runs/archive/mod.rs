@@ -11,13 +11,12 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 use std::time::Duration;
 
-use cluster::backup::Manifest;
-use cluster::backup::back_up_cluster;
+use cluster::backup::{Manifest, back_up_cluster};
 use cluster::metadata::CLUSTER_VERSION;
 use serde_json::json;
-use stormglass_archive::{Catalog, StoredBackup, Task};
 use stormglass_client::Level;
 use stormglass_runtime::{Simulator, run_sealed};
+use stormglass_server::archive::{Catalog, StoredBackup, Task};
 use stormglass_world::NodeId;
 
 use self::bucket::{FAULTS, Fault};

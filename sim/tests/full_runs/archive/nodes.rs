@@ -12,9 +12,9 @@ use cluster::config::NodeConfig;
 use cluster::metadata::CLUSTER_VERSION;
 use cluster::node::Node;
 use serde_json::json;
-use stormglass_archive::{Catalog, Connect, Index, Policy, Status, download};
 use stormglass_client::{Client, Level};
 use stormglass_runtime::{NodeSettings, NodeWorld, SimulatedNode, Simulator, Survival};
+use stormglass_server::archive::{Catalog, Connect, Index, Policy, Status, download};
 use stormglass_world::any::AnyClusterWorld;
 use stormglass_world::{AnyWorld, ClientId, NodeId, Rng, TaskHandle};
 
@@ -100,7 +100,7 @@ impl Cluster {
         self.machines[&node].start(async move |world: NodeWorld| {
             let node = Node::start_at_version(world, config, BTreeMap::new(), version).await.unwrap();
             node.keep_backups_in(folder);
-            tokio::join!(node.serve(), stormglass_archive::run(node.erased(), policy, connect, status));
+            tokio::join!(node.serve(), stormglass_server::archive::run(node.erased(), policy, connect, status));
         });
     }
 

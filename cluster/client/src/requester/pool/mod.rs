@@ -23,10 +23,10 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
-use stormglass_api::{self as api, Access};
-use stormglass_metadata::{self as metadata};
+use stormglass_metadata as metadata;
+use stormglass_model::outcome::{Cause, Error, ErrorCode, Reported};
+use stormglass_protocol::api::{self, Access};
 use stormglass_protocol::message::{Call, Header, Message, Return};
-use stormglass_protocol::outcome::{Cause, Error, ErrorCode, Reported};
 use stormglass_protocol::rpc::RequestNumbers;
 use stormglass_world::any::AnyTaskHandle;
 use stormglass_world::{

@@ -10,9 +10,9 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use stormglass_api::{self as api, RegisterReply, RegisterRequest};
+use stormglass_model::outcome::{Error, ErrorCode, Reported};
 use stormglass_model::versioning::{RequestId, Stamp};
-use stormglass_protocol::outcome::{Error, ErrorCode, Reported};
+use stormglass_protocol::api::{self, RegisterReply, RegisterRequest};
 use stormglass_world::{Clock, NodeId, World, probe};
 
 use super::{ATTEMPTS_MAX, Pool, unreachable};

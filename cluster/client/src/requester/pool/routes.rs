@@ -4,8 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use stormglass_metadata::ring::{Placement, has_partitioner};
 use stormglass_metadata::{Conflict, Metadata, partitioner_of};
-use stormglass_protocol::ring::{Placement, has_partitioner};
 use stormglass_world::NodeId;
 
 /// A copy of the placement. It may be outdated, because any node can coordinate any request.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use stormglass_protocol::ring::Token;
+use stormglass_metadata::ring::Token;
 use stormglass_world::Instant;
 
 const KEY_GROUPS: u64 = 16;

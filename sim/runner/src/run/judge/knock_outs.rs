@@ -9,8 +9,8 @@ use cluster::outcome::{Error, ErrorCode};
 use cluster::versioning::Stamp;
 use cluster::wire::{BackupState, RepairState};
 use cluster::world::NodeId;
-use stormglass_api::maintenance::{MaintenanceReply, MaintenanceReport};
-use stormglass_api::{
+use stormglass_protocol::api::maintenance::{MaintenanceReply, MaintenanceReport};
+use stormglass_protocol::api::{
     BackupReply, ChangeReply, ItemReply, Kind, MarksSeen, Phase, PhaseReply, RegisterReply, Reply, Request,
     TransactReply, WriteOutcomes, WriteReply,
 };

@@ -19,7 +19,7 @@ use cluster::metadata::{self, Command};
 use cluster::outcome::{Error, ErrorCode};
 use cluster::versioning::TransactionId;
 use cluster::world::{ClientId, NodeId};
-use stormglass_api::{Kind, Phase, Reply, Request};
+use stormglass_protocol::api::{Kind, Phase, Reply, Request};
 
 pub use self::knock_outs::KnockOut;
 pub(crate) use self::reasons::is_disruptive;
@@ -314,8 +314,8 @@ impl Drop for Open {
 }
 
 fn errors_of_items(reply: &Reply) -> Vec<Error> {
-    use stormglass_api::maintenance::MaintenanceReply;
-    use stormglass_api::{ItemReply, WriteOutcomes};
+    use stormglass_protocol::api::maintenance::MaintenanceReply;
+    use stormglass_protocol::api::{ItemReply, WriteOutcomes};
     match reply {
         Reply::GetBatch(items) => items.iter().flatten().filter_map(|item| item.as_ref().err()).cloned().collect(),
         Reply::PutBatch(items) | Reply::WriteBatch(WriteOutcomes(items)) => {

@@ -7,8 +7,8 @@ use std::ops::Range;
 use cluster::outcome::Cause;
 use cluster::outcome::ErrorCode::{self, *};
 use reports::facts::ExpectationFact;
-use stormglass_api::Kind;
 use stormglass_harness::load::LoadRecord;
+use stormglass_protocol::api::Kind;
 
 use super::super::Observed;
 use super::super::activity::Timeline;

@@ -2,8 +2,8 @@
 //! They come between any two operations on the data, which they must not change.
 
 use cluster::maintenance::MaintenanceTask;
-use stormglass_api::Kind;
 use stormglass_client::{Bytes, Error};
+use stormglass_protocol::api::Kind;
 
 use super::keyspace::{Index, Keyspace};
 use super::session::Session;

@@ -3,8 +3,8 @@
 
 use cluster::metadata::Command;
 use engine::world::TaskHandle as _;
-use stormglass_api::Kind;
 use stormglass_client::{Client, Error};
+use stormglass_protocol::api::Kind;
 
 use super::cells::Cells;
 use super::grammar::{Grammar, Rule};

@@ -2,7 +2,7 @@
 //! Each seed leaves out a random part, because features mask one another.
 
 use engine::world::Rng;
-use stormglass_api::Kind;
+use stormglass_protocol::api::Kind;
 
 use crate::fault::dice::one_of;
 use crate::scenario::{DataModel, Scenario, WorkloadKind};

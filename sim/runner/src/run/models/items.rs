@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 
 use engine::world::Rng;
 use serde_json::{Value, json};
-use stormglass_api::Kind;
 use stormglass_client::{Bytes, Comparison, Patch, Requirement, Stamp};
+use stormglass_protocol::api::Kind;
 
 use super::grammar::{Grammar, Rule};
 use super::keyspace::Keyspace;

@@ -177,10 +177,11 @@ pub(super) async fn send_every_request(session: &mut Session, plan: &Scenario, m
         session.change(command).await;
     }
     driver.keyspaces[0].change_feed(session).await;
-    let mut kinds = stormglass_api::Kind::ALL.to_vec();
+    let mut kinds = stormglass_protocol::api::Kind::ALL.to_vec();
     session.rng.shuffle(&mut kinds);
-    for kind in
-        kinds.into_iter().filter(|kind| grammar::weight(*kind) > 0 && *kind != stormglass_api::Kind::ClusterBackup)
+    for kind in kinds
+        .into_iter()
+        .filter(|kind| grammar::weight(*kind) > 0 && *kind != stormglass_protocol::api::Kind::ClusterBackup)
     {
         while !judge.has_succeeded_in_calm(kind) {
             if !session.pause(1_000).await {

@@ -4,11 +4,11 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use stormglass_api::Kind;
 use stormglass_client::{
     BatchPut, Bytes, Client, Condition, Detailed, Entry, Error, ErrorCode, Expiry, Item, ItemResult, Requirement,
     Transaction, TransactionId, Updated, Written,
 };
+use stormglass_protocol::api::Kind;
 
 use super::items::{Body, DrawnItem, parse};
 use super::reference::{Interval, Operation, Outcome, Returned, Ttl};

@@ -1,0 +1,1 @@
+../../cluster/commands/build.rs
