@@ -1,7 +1,7 @@
 title: a linearizable write builds on a stale value after an epoch change, and an acknowledged write is lost
 origin: >-
   this design: a ballot that was promised for the next proposal counts in its own epoch alone
-  (cluster/node/src/coordinator/proposal_queue.rs)
+  (cluster/node/src/coordinator/caspaxos/proposal_queue.rs)
 mechanism: >-
   The row cached from a node's last proposal is reused in the next epoch. The old timestamp with the new epoch exceeds
   every ballot of the old epoch, so replicas accept it over a value that another node has had chosen since.

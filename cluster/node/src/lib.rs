@@ -6,11 +6,11 @@
 //!   entry points   node (wiring), embedded (the engine without a cluster), restore
 //!   requests       service (admission, handlers, replies)
 //!   data models    kinds (documents, wide columns, tables)
-//!   background     workers (streaming, failure detection, scrubbing)
 //!   features       backup, feed, healing, hints, repair: each with its rules, and its worker or handler
-//!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
-//!                  coordinator (quorums), replica (local rows), data_model and worker (the traits of kinds and jobs)
-//!   algorithms     flow (overload), register (CASPaxos); streaming plans, SWIM and rollback detection are in `stormglass-group`
+//!   background     workers (their trait; streaming, failure detection, timekeeping)
+//!   replication    coordinator (quorums; last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
+//!                  replica (local rows), data_model (the trait of kinds)
+//!   algorithms     flow (admission, overload), register (CASPaxos); streaming plans, SWIM and rollback detection are in `stormglass-group`
 //!   foundations    telemetry, config, documents (schemas), key_locks, relay
 //! ```
 //!
@@ -47,13 +47,11 @@ mod register;
 mod relay;
 mod repair;
 pub mod replica;
-mod replication;
 pub mod restore;
 mod service;
 mod startup;
 mod telemetry;
 pub use stormglass_text as text;
-mod worker;
 mod workers;
 pub mod world;
 

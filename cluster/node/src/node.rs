@@ -33,14 +33,16 @@ use crate::access::{Credential, Origin};
 pub use crate::backup::usual_folder as usual_backups_folder;
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
+use crate::flow::Admission;
 use crate::interceptor::Interceptor;
 use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
 use crate::metadata::{CLUSTER_VERSION, Founding};
-use crate::service::{Admission, Service};
+use crate::service::Service;
+use crate::service::WorkerStatus;
 pub use crate::startup::StartError;
 pub(crate) use crate::startup::ownership::claim;
-use crate::workers::{WorkerStatus, hand_over_marks};
+use crate::workers::hand_over_marks;
 use crate::world::{ClusterWorld, Network, NodeId};
 
 /// The polling interval while draining requests.

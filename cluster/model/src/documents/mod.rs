@@ -11,7 +11,7 @@
 //! ```
 //!
 //! Parsing JSON into maps and floats loses member order, numeric precision and string escapes. Here, everything outside the path to a
-//! change keeps its original text. These are pure functions; `replication/linearizable.rs` stores the results.
+//! change keeps its original text. These are pure functions; `coordinator/caspaxos/` stores the results.
 
 mod compound;
 mod conversion;

@@ -8,11 +8,11 @@ use stormglass_world::send_queue::SMALL_BYTES_MAX;
 use stormglass_world::{Clock, Instant, MAX_FRAME_BYTES, World, probe};
 
 use super::Coordinator;
-use crate::flow::ReadBudget;
+use crate::flow::{ReadBudget, Slot};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
-use crate::rpc::{Exchange, Slot};
+use crate::rpc::Exchange;
 use crate::world::NodeId;
 
 /// A read with its reservation.

@@ -8,10 +8,10 @@ use bytes::Bytes;
 use stormglass_world::{Clock, Instant, Lane, World, probe};
 
 use super::allowance::Allowance;
+use super::caspaxos::leaderships::Led;
 use super::direct::Direct;
 use super::fail_fast::{Wanted, in_vain};
 use super::hedging::Hedge;
-use super::leaderships::Led;
 use super::read::{ReadOperation, ReadStep};
 use super::write::{WriteAnswer, WriteOperation};
 use super::{ConsistencyReport, Coordinator, Level, NewWrite, Nodes, Said, Tried};

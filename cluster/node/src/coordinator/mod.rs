@@ -8,13 +8,14 @@
 //!
 //! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. A reply leaves out only values
 //! that the coordinator has, so a disagreement costs no second read.
+//!
+//! `modes.rs` chooses a keyspace's protocol, and each protocol has a folder: `lww`, `siblings` and `caspaxos`. `transactions` is built
+//! on the last. The other files are the steps that the protocols share.
 
 mod agendas;
 mod allowance;
 mod availability;
-mod batches;
-mod bound_questions;
-mod caspaxos;
+pub(crate) mod caspaxos;
 mod clocks;
 mod congestion;
 mod dead_rows;
@@ -25,22 +26,17 @@ mod health;
 mod hedging;
 mod inquiries;
 mod last_replies;
-mod leaderships;
+mod lww;
+pub(crate) mod modes;
 mod outbox;
 mod own_replica;
-mod partition_proposer;
-mod proposal_queue;
-mod proposers;
 pub(crate) mod quorum;
 mod read;
 mod scan;
 mod scan_quorum;
 mod series;
 mod siblings;
-mod stamping;
-mod unpublished;
-pub(crate) mod vote_failures;
-mod votes;
+pub(crate) mod transactions;
 mod write;
 
 use std::borrow::Cow;
@@ -67,7 +63,12 @@ use crate::wire::ReplicaPut;
 use crate::world::NodeId;
 pub(crate) use agendas::AgendaPage;
 pub use availability::{Demand, Shortfall};
-pub(crate) use caspaxos::Agreement;
+use caspaxos::leaderships::Leaderships;
+pub(crate) use caspaxos::proposal::Agreement;
+use caspaxos::proposal_queue::Queues;
+use caspaxos::proposers::Proposers;
+use caspaxos::unpublished::Unpublished;
+pub(crate) use caspaxos::unpublished::{Backlog, Shard, ShardLimits};
 pub(crate) use dead_rows::RUN_ROWS_MIN;
 use direct::Direct;
 pub(crate) use drive::{Late, LateWrite};
@@ -75,6 +76,8 @@ use fail_fast::{Wanted, in_vain};
 pub(crate) use health::Obstacles;
 pub(crate) use hedging::Hedge;
 pub(crate) use inquiries::Inquiries;
+use lww::bound_questions::BoundQuestions;
+pub(crate) use lww::stamping::{NotStamped, UnstampedWrite};
 use outbox::Outbox;
 use quorum::Counted;
 pub(crate) use quorum::wanted;
@@ -82,9 +85,7 @@ pub(crate) use read::ReadOperation;
 pub(crate) use scan::{Listed, Listing, RegisterRead, Registers, ScanOrder, Versioned};
 pub(crate) use scan_quorum::Through;
 pub(crate) use series::{forget_series, reserve_series};
-pub(crate) use siblings::NotBegun;
-pub(crate) use stamping::{NotStamped, UnstampedWrite};
-pub(crate) use unpublished::{Backlog, Shard, ShardLimits};
+pub(crate) use siblings::derivation::NotBegun;
 pub(crate) use write::join;
 
 /// Some of a key's replicas. The usual numbers need no allocation.
@@ -134,7 +135,7 @@ pub(crate) struct Coordinator {
     replica: Replica,
     exchanges: Exchanges,
     outbox: Arc<Outbox>,
-    questions: Arc<bound_questions::BoundQuestions>,
+    questions: Arc<BoundQuestions>,
     read_latencies: Arc<hedging::ReadLatencies>,
     clock: Arc<Mutex<HybridClock>>,
     watch: Arc<Mutex<ClockWatch>>,
@@ -143,14 +144,14 @@ pub(crate) struct Coordinator {
     metrics: Arc<Metrics>,
     /// Nodes considered down. Operations do not wait for them.
     gone: Arc<DownNodes>,
-    queues: Arc<proposal_queue::Queues>,
+    queues: Arc<Queues>,
     last_replies: Arc<last_replies::LastReplies>,
     vote_latency: Arc<crate::register::VoteLatency>,
     /// Since the last cluster-wide epoch.
-    leaderships: Arc<leaderships::Leaderships>,
-    proposers: Arc<proposers::Proposers>,
+    leaderships: Arc<Leaderships>,
+    proposers: Arc<Proposers>,
     request_numbers: Arc<RequestNumbers>,
-    unpublished: Arc<unpublished::Unpublished>,
+    unpublished: Arc<Unpublished>,
     dead_runs: Arc<dead_rows::DeadRuns>,
     max_clock_offset: Duration,
 }

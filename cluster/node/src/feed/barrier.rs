@@ -13,13 +13,13 @@ use stormglass_world::{Clock, Instant, World, probe};
 
 use crate::api::{KeyOf, RegisterCommand, RegisterReply};
 use crate::context::{NodeContext, Operation};
+use crate::coordinator::caspaxos::{Store, unexpected};
+use crate::coordinator::transactions::resolve_committed;
 use crate::coordinator::{AgendaPage, Coordinator, Late, Tried};
 use crate::internal_keys;
 use crate::metadata::TRANSACTIONS;
 use crate::outcome::{Error, Level, Reported};
 use crate::register::Upkeep;
-use crate::replication::transactions::resolve_committed;
-use crate::replication::{Store, unexpected};
 use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::versioning::Stamp;

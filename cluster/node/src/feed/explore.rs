@@ -13,7 +13,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::{HEAD_BYTES, Head, SPAN, Segment, bytes_of, last_versions};
-use crate::replication::transactions::record::search::search;
+use crate::coordinator::transactions::record::search::search;
 use crate::versioning::{Cause, Outbox, Stamp, StoredChange};
 use crate::world::NodeId;
 

@@ -6,7 +6,7 @@
 //!
 //! The record and the outbox are each on two of three replicas. Each rule is also left out in turn, which must yield a counterexample.
 
-use crate::replication::transactions::record::search::search;
+use crate::coordinator::transactions::record::search::search;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {

@@ -11,14 +11,14 @@ use stormglass_world::{Clock, Instant, World};
 
 use super::store::head;
 use crate::context::NodeContext;
+use crate::coordinator::caspaxos::Store;
 use crate::coordinator::{Coordinator, ShardLimits};
 use crate::interceptor::WorkerKind;
 use crate::internal_keys;
 use crate::metadata::Feed;
-use crate::replication::Store;
 use crate::ring::PartitionId;
 use crate::rpc::together;
-use crate::worker::{Next, Worker};
+use crate::workers::{Next, Worker};
 
 const PAUSE: Duration = Duration::from_millis(250);
 const RETENTION_INTERVAL_MAX: Duration = Duration::from_secs(300);

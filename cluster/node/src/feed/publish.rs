@@ -15,11 +15,11 @@ use super::store::{ShardWriter, segment};
 use super::{APPEND_MAX, Segment, last_versions};
 use crate::api::{RegisterCommand, RegisterReply};
 use crate::context::NodeContext;
+use crate::coordinator::caspaxos::{Store, unexpected};
 use crate::coordinator::{Backlog, Shard, ShardLimits};
 use crate::metrics::Metrics;
 use crate::outcome::Error;
 use crate::register::{Condition, Upkeep};
-use crate::replication::{Store, unexpected};
 use crate::rpc::together;
 use crate::versioning::StoredChange;
 

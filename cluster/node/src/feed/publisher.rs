@@ -10,7 +10,7 @@ use tokio::sync::Semaphore;
 use super::publish::publish;
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
-use crate::worker::{Next, Worker, report_failure};
+use crate::workers::{Next, Worker, report_failure};
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between appends to a feed", 100, 2);
 

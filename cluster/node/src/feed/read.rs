@@ -12,10 +12,10 @@ use super::run::{Round, RunReader, SHARDS_AT_ONCE};
 use super::store::head;
 use crate::api::{FeedPage, ReadFeed, Sequenced};
 use crate::context::{NodeContext, Target};
+use crate::coordinator::caspaxos::Store;
 use crate::limits::MAX_SCAN_ROWS;
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::PAGE_BYTES;
-use crate::replication::Store;
 use crate::ring::PartitionId;
 use crate::rpc::together;
 

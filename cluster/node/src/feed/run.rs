@@ -13,10 +13,10 @@ use stormglass_world::{Clock, Instant, World, probe};
 use super::store::{head, segment};
 use super::{HEAD_BYTES, Head, Location, position};
 use crate::context::{End, NodeContext};
+use crate::coordinator::caspaxos::Store;
 use crate::internal_keys;
 use crate::metrics::Metrics;
 use crate::outcome::Error;
-use crate::replication::Store;
 use crate::rpc::together;
 use crate::versioning::StoredChange;
 

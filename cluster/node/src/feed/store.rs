@@ -4,10 +4,10 @@
 use prost::Message;
 
 use super::{Head, Segment};
+use crate::coordinator::caspaxos::Store;
 use crate::internal_keys;
 use crate::outcome::{Error, ErrorCode};
 use crate::register::Condition;
-use crate::replication::Store;
 use crate::versioning::Stamp;
 
 fn corrupt(shard: u16) -> Error {

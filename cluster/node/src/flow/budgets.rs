@@ -1,12 +1,13 @@
 //! The memory that requests may hold, by purpose. One figure scales all budgets.
 //! A page may wait for `rows`, and both for `replies`. Nothing waits in the other direction, so the budgets cannot deadlock.
 
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 
 use stormglass_world::Limit;
 use tokio::sync::Mutex;
 
-use crate::rpc::Slots;
+use super::Slots;
 
 /// The memory for requests in a node without a memory limit.
 pub(crate) const REQUEST_MEMORY_MAX: usize = 512 << 20;

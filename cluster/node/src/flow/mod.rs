@@ -2,7 +2,9 @@
 //!
 //! | file | decides |
 //! |---|---|
-//! | `rpc::gate`, with `rpc::window` | how many requests run at a time, and which of the others is next |
+//! | `node_admission.rs` | whether the node takes a request at all; `service/weight.rs` says what it weighs |
+//! | `replica_admission.rs` | whether the replica has memory for a write, and its disk the time |
+//! | `gate.rs`, with `window.rs` | how many requests run at a time, and which of the others is next |
 //! | `row_sizes.rs` | how many bytes they will probably move |
 //! | `budgets.rs` | how much memory they hold |
 //! | `slow_nodes.rs` | which nodes lose their roles |
@@ -12,8 +14,17 @@
 mod backlog;
 mod budgets;
 mod counters;
+mod distance;
+mod gate;
+mod node_admission;
+mod refusal;
+pub(crate) mod replica_admission;
 mod row_sizes;
+mod slots;
 mod slow_nodes;
+mod survey;
+mod throughput;
+mod window;
 mod working;
 
 use std::sync::{Arc, Mutex};
@@ -21,11 +32,14 @@ use std::sync::{Arc, Mutex};
 pub(crate) use self::backlog::Backlogs;
 pub(crate) use self::budgets::{Budgets, REQUEST_MEMORY_MAX, ReadBudget};
 pub(crate) use self::counters::Counters;
+pub(crate) use self::gate::{Gate, Work};
+pub(crate) use self::node_admission::{Admission, Class};
+pub(crate) use self::refusal::Refusal;
+pub(crate) use self::slots::{Slot, Slots};
 pub(crate) use self::slow_nodes::{LEADER_HANDICAP, SlowNodes};
+pub(crate) use self::survey::{SLOW_MIN, Survey};
+pub(crate) use self::window::Ending;
 pub(crate) use self::working::{InProgress, Working};
-pub(crate) use crate::rpc::gate::{Gate, Work};
-pub(crate) use crate::rpc::survey::{SLOW_MIN, Survey};
-pub(crate) use crate::rpc::window::Ending;
 
 /// The state that all keyspaces and epochs of a node share.
 #[derive(Default)]

@@ -23,8 +23,7 @@ use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::hints::Hints;
 use crate::message::{ReplicaReply, ReplicaRequest};
-use crate::metadata::{Answer, Conflict, Keyspaces, Plan, is_internal};
-use crate::metadata::{Command, Request};
+use crate::metadata::{Answer, Command, Conflict, Keyspaces, Plan, Request, is_internal};
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::rebuild::{Candidates, Replacement};
 use crate::replica::{
@@ -34,7 +33,7 @@ use crate::replica::{
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::startup::ownership;
 use crate::wire::ReplicaFill;
-use crate::worker::recheck::Recheck;
+use crate::workers::recheck::Recheck;
 use crate::world::NodeId;
 
 /// For a request to the metadata group, or for a page. Doubled for each further attempt at a page.

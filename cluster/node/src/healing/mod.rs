@@ -1,4 +1,5 @@
-//! The decisions of self-healing, as pure functions. `healer.rs` carries them out; `docs/corruption.md` is the operator's view.
+//! The decisions of self-healing, as pure functions. `healer.rs` carries them out, and
+//! `maintenance.rs` is the worker that scrubs tables and reclaims space; `docs/corruption.md` is the operator's view.
 //!
 //! ```text
 //!   region     what a range of engine keys holds, and so where its contents come from
@@ -6,6 +7,7 @@
 //! ```
 
 mod healer;
+mod maintenance;
 #[cfg(test)]
 mod tests;
 
@@ -14,6 +16,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 pub(crate) use self::healer::Healer;
+pub(crate) use self::maintenance::Maintenance;
 use crate::replica_set::{Configuration, Disk};
 use crate::ring::PartitionId;
 use crate::world::NodeId;

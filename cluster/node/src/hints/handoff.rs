@@ -23,7 +23,7 @@ use crate::interceptor::WorkerKind;
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::wire::{ReplicaHints, ReplicaRow};
-use crate::worker::{Next, Status, Worker, report_failure};
+use crate::workers::{Next, Status, Worker, report_failure};
 use crate::world::NodeId;
 
 /// The window in which hints are batched into one write.

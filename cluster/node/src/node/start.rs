@@ -16,16 +16,17 @@ use super::inbox::Inbox;
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
 use crate::coordinator::{Coordinator, forget_series, reserve_series};
+use crate::flow::Admission;
 use crate::kinds;
 use crate::kinds::documents::Migrations;
 use crate::metadata::{Founding, Ties};
 use crate::metrics::Metrics;
 use crate::replica::{Epochs, GcWatermarks, LoadError, NodeTime, Recovered, Replica, StoredBound};
 use crate::ring::Placement;
-use crate::service::{Admission, ReplicaService, Service};
+use crate::service::{ReplicaService, Service, WorkerStatus};
 use crate::startup::ownership::{self, Before, claim};
 use crate::startup::{StartError, file_copy};
-use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, begin_run, placement_record};
+use crate::workers::{CONFIRMATION_TIMEOUT, begin_run, placement_record};
 use crate::world::NodeId;
 
 impl Parts {

@@ -10,10 +10,10 @@ use crate::hints::{HintReplay, HintWriter};
 use crate::kinds::documents::{Backfill, IndexBuilder};
 use crate::kinds::wide::CellReclaimer;
 use crate::repair::AntiEntropy;
-use crate::worker::spawn;
+use crate::service::WorkerStatus;
 use crate::workers::{
     Agenda, Builder, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, MarkExchange,
-    MarkWriter, PrincipalCheck, SlowNodeDetector, StampBoundScan, Streaming, TimeWriter, WorkerStatus,
+    MarkWriter, PrincipalCheck, SlowNodeDetector, StampBoundScan, Streaming, TimeWriter, spawn,
 };
 
 impl Parts {

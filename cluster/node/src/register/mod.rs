@@ -28,7 +28,7 @@
 //! ```
 //!
 //! This package does no I/O, and is not a stable API. In the node, `replica/acceptor.rs` persists promises and rows, and
-//! `coordinator/caspaxos.rs` exchanges the messages.
+//! `coordinator/caspaxos/proposal.rs` exchanges the messages.
 
 #![doc(hidden)]
 

@@ -1,5 +1,5 @@
 //! The change that a request makes to a register, as a function of its current state.
-//! `replication/linearizable.rs` builds these functions, and `batch.rs` evaluates them.
+//! `coordinator/caspaxos/updates.rs` builds these functions, and `batch.rs` evaluates them.
 
 use std::fmt;
 use std::sync::Arc;

@@ -27,7 +27,7 @@ use crate::interceptor::WorkerKind;
 use crate::message::ReplicaRequest;
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::versioning::Stamp;
-use crate::worker::{Next, Worker};
+use crate::workers::{Next, Worker};
 use crate::world::NodeId;
 
 /// Rows younger than this are excluded, since they may still be in flight to some replicas.

@@ -13,10 +13,11 @@ use engine::world::{Limit, probe};
 
 use super::Pass;
 use crate::coordinator::{Coordinator, refusal_by};
+use crate::flow::Refusal;
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::ErrorCode;
-use crate::replica::{Compared, Refusal};
+use crate::replica::Compared;
 use crate::ring::PartitionId;
 use crate::versioning::merkle_tree::Tree;
 use crate::wire::{

@@ -17,7 +17,8 @@ use engine::{Batch, Entry, Expected, Sequence, Snapshot};
 use futures_util::future::join3;
 
 use super::promises::{partition_promise_key, promise_key, read, write};
-use super::{InlineKey, Refusal, Replica};
+use super::{InlineKey, Replica};
+use crate::flow::Refusal;
 use crate::register::{Acceptor, Ballot, Promise, Refused, Vote};
 use crate::replica_set::Request;
 use crate::versioning::{ReadRow, Stamp};

@@ -9,7 +9,8 @@ use stormglass_world::{AnyWorld, invariant, probe};
 use tokio::sync::{Mutex, MutexGuard};
 
 use super::inventory::KEYSPACES_END;
-use super::{Refusal, Replica, engine_key, system_key};
+use super::{Replica, engine_key, system_key};
+use crate::flow::Refusal;
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::versioning::{CeilingNeed, ReadRow, Stamp, StampBound};
 

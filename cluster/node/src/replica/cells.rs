@@ -16,8 +16,9 @@ use engine::world::{Clock, Limit, World, probe};
 use engine::{Direction, IterateOptions, ScanPage, Sequence};
 
 use super::keys::PREFIX_BYTES;
-use super::{PAGE_BYTES, Refusal, Replica, engine_key, keys_of};
+use super::{PAGE_BYTES, Replica, engine_key, keys_of};
 use crate::cells::{Picked, Picker, Reclaimer, Retention, Scopes, Selection};
+use crate::flow::Refusal;
 use crate::message::{CellsRequest, ReplicaReply};
 use crate::metrics::Metrics;
 use crate::ring::PartitionId;

@@ -13,7 +13,8 @@ use bytes::Bytes;
 use engine::ScanLimits;
 use engine::world::{Clock, World};
 
-use super::{PREFIX_BYTES, Refusal, Replica, keys_of};
+use super::{PREFIX_BYTES, Replica, keys_of};
+use crate::flow::Refusal;
 use crate::metrics::Metrics;
 use crate::register::Ballot;
 use crate::replica_set::Request;

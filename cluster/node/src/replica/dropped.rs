@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
 
-use super::Refusal;
+use crate::flow::Refusal;
 
 /// Clones share the set.
 #[derive(Debug, Clone, Default)]

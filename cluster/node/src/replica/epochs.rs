@@ -18,7 +18,8 @@ use std::time::Duration;
 use engine::world::{Clock, Instant, World, probe};
 use tokio::sync::Notify;
 
-use super::{Refusal, Replica};
+use super::Replica;
+use crate::flow::Refusal;
 use crate::message::ReplicaRequest;
 use crate::ring::Placement;
 use crate::rpc::Lineage;

@@ -7,7 +7,8 @@ use std::time::Duration;
 use engine::{Db, Error};
 use stormglass_world::{AnyWorld, DiskErrorKind};
 
-use super::{Refusal, Replica};
+use super::Replica;
+use crate::flow::Refusal;
 
 /// A disk counts as hung once a write has waited this long. Clients time out by then.
 pub(crate) const HUNG_AFTER: Duration = Duration::from_secs(5);

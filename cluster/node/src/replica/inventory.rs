@@ -11,7 +11,8 @@ use engine::world::{Clock, Limit, World, probe};
 use engine::{ScanLimits, Snapshot};
 
 use super::promises::BESIDE;
-use super::{Refusal, Replica, ReplicaPage, engine_key, keys_of};
+use super::{Replica, ReplicaPage, engine_key, keys_of};
+use crate::flow::Refusal;
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 
 /// Keyspace ids from here on hold index entries and promises.

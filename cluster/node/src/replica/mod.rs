@@ -10,7 +10,6 @@
 
 mod acceptor;
 mod acknowledged;
-mod admission;
 mod bound;
 mod cells;
 mod compare;
@@ -52,9 +51,9 @@ use engine::{Batch, Db, Entry, Expected, Sequence};
 use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, WallTime, World, probe};
 
 use crate::data_model::{DataModel, KeyValue};
-use crate::flow::Flow;
+use crate::flow::replica_admission::Load;
+use crate::flow::{Flow, Refusal};
 use crate::metrics::Metrics;
-use crate::outcome::{Cause, ErrorCode};
 use crate::replica_set::{Admission, Disk, Request, admit};
 use crate::ring::{PartitionId, Placement};
 use crate::versioning::{HybridClock, Merged, ReadRow, Readings, Stamp, StampBound, merge};
@@ -62,7 +61,6 @@ use crate::wire::{Mark, ReplicaPut};
 use crate::world::NodeId;
 pub(crate) use acceptor::OwnState;
 use acknowledged::Acknowledged;
-use admission::Load;
 pub(crate) use bound::StoredBound;
 pub(crate) use compare::Compared;
 use contention::Contention;
@@ -104,23 +102,6 @@ pub(crate) enum Origin {
     Repair,
 }
 
-/// Why a replica rejected a request.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Refusal {
-    /// Whether the row may have been stored anyway.
-    pub(crate) may_have_applied: bool,
-    /// Whether stored data is unreadable, which is also logged for the operator.
-    pub(crate) is_damage: bool,
-    /// Whether admission control asks to repeat the request shortly. `serve.rs` does so, and the coordinator never sees this refusal.
-    pub(crate) is_deferral: bool,
-    /// Set if the request itself is at fault.
-    pub(crate) code: Option<ErrorCode>,
-    /// Set if the replica works, and refuses because of other requests.
-    pub(crate) cause: Option<Cause>,
-    /// A human-readable description.
-    pub(crate) reason: String,
-}
-
 impl Origin {
     /// Converts to the wire format.
     pub(crate) fn to_wire(self) -> u32 {
@@ -139,38 +120,6 @@ impl Origin {
                 "unknown write origin {number}; check that all nodes run the same version"
             ))),
         }
-    }
-}
-
-impl Refusal {
-    pub(crate) fn definite(reason: impl Into<String>) -> Self {
-        Self {
-            may_have_applied: false,
-            is_damage: false,
-            is_deferral: false,
-            code: None,
-            cause: None,
-            reason: reason.into(),
-        }
-    }
-
-    fn invalid(code: ErrorCode, reason: impl Into<String>) -> Self {
-        Self { code: Some(code), ..Self::definite(reason) }
-    }
-
-    fn with_cause(self, cause: Cause) -> Self {
-        Self { cause: Some(cause), ..self }
-    }
-
-    fn of_read(error: &engine::Error) -> Self {
-        let is_damage = matches!(error, engine::Error::Corrupt { .. } | engine::Error::Disk(_));
-        Self { is_damage, ..Self::definite(error.to_string()) }
-    }
-
-    fn of_write(error: &engine::Error) -> Self {
-        let may_have_applied = error.outcome() == engine::Outcome::Unknown;
-        let cause = matches!(error, engine::Error::Overloaded { .. }).then_some(Cause::Saturation);
-        Self { may_have_applied, cause, ..Self::definite(error.to_string()) }
     }
 }
 

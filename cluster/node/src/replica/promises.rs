@@ -17,7 +17,8 @@ use bytes::Bytes;
 use engine::world::{Limit, probe};
 use engine::{Batch, Entry, Expected, ScanLimits};
 
-use super::{InlineKey, PREFIX_BYTES, Refusal, Replica, engine_key, inline_key, keys_of};
+use super::{InlineKey, PREFIX_BYTES, Replica, engine_key, inline_key, keys_of};
+use crate::flow::Refusal;
 use crate::register::{Ballot, Promise};
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;

@@ -14,7 +14,8 @@ use bytes::Bytes;
 use engine::world::{Limit, probe};
 use engine::{Batch, Snapshot};
 
-use super::{PREFIX_BYTES, Refusal, Replica, generation};
+use super::{PREFIX_BYTES, Replica, generation};
+use crate::flow::Refusal;
 use crate::ring::PartitionId;
 use crate::versioning::{Merged, ReadRow, Siblings, StampBound, merge};
 

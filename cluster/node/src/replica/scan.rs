@@ -15,7 +15,8 @@ use stormglass_world::AnyWorld;
 
 use super::keys::PREFIX_BYTES;
 use super::scan_gaps::Gap;
-use super::{Refusal, Replica, keys_of};
+use super::{Replica, keys_of};
+use crate::flow::Refusal;
 use crate::message::{KeyRange, ScanRequest};
 use crate::order::Order;
 use crate::replica_set::Request;

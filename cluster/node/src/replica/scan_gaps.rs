@@ -10,7 +10,8 @@ use bytes::Bytes;
 use engine::world::probe;
 use engine::{Sequence, Snapshot};
 
-use super::{Refusal, Replica, keys_of};
+use super::{Replica, keys_of};
+use crate::flow::Refusal;
 use crate::message::KeyRange;
 use crate::order::Order;
 use crate::ring::PartitionId;

@@ -12,9 +12,10 @@ use engine::world::{Clock, World};
 use futures_util::future::join_all;
 use smallvec::SmallVec;
 
-use super::admission::DEFERRAL;
 use super::digests::omit_known_row;
-use super::{Origin, PAGE_BYTES, Refusal, Replica, ReplicaPage};
+use super::{Origin, PAGE_BYTES, Replica, ReplicaPage};
+use crate::flow::Refusal;
+use crate::flow::replica_admission::DEFERRAL;
 use crate::message::{Claim, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::register::{Refused, Vote};

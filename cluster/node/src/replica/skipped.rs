@@ -12,7 +12,8 @@ use engine::world::{Clock, Instant, World, probe};
 use engine::{Direction, Sequence, Snapshot};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use super::{PREFIX_BYTES, Refusal, Replica, keys_of};
+use super::{PREFIX_BYTES, Replica, keys_of};
+use crate::flow::Refusal;
 use crate::message::{KeyRange, ScanRequest};
 use crate::order::Order;
 use crate::ring::PartitionId;

@@ -12,7 +12,8 @@ use engine::world::{World, linger, probe};
 use engine::{Batch, Expected, ScanLimits, Sequence};
 
 use super::scan::ReplicaPage;
-use super::{PREFIX_BYTES, Refusal, Replica, keys_of};
+use super::{PREFIX_BYTES, Replica, keys_of};
+use crate::flow::Refusal;
 use crate::replica_set::Request;
 use crate::ring::PartitionId;
 use crate::versioning::{Merged, ReadRow, StampBound, merge, without_purged};

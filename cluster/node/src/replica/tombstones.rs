@@ -3,7 +3,8 @@
 
 use bytes::Bytes;
 
-use super::{Refusal, Replica, engine_key};
+use super::{Replica, engine_key};
+use crate::flow::Refusal;
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;
 

@@ -8,7 +8,8 @@ use bytes::Bytes;
 use engine::world::{Clock, World};
 use engine::{Batch, Expected};
 
-use super::{Refusal, Replica, generation};
+use super::{Replica, generation};
+use crate::flow::Refusal;
 use crate::outcome::{Cause, ErrorCode};
 use crate::replica_set::Request;
 use crate::versioning::{Actor, ReadRow, SIBLING_BYTES_MAX, Stamp, VersionVector};

@@ -23,7 +23,8 @@ use serde::{Deserialize, Serialize};
 use stormglass_model::gc_clock::GcClock;
 use stormglass_world::{AnyWorld, Instant, WallTime, World, probe};
 
-use super::{Refusal, system_key};
+use super::system_key;
+use crate::flow::Refusal;
 use crate::ring::PartitionId;
 
 /// The key prefix of watermark records, and the end of that prefix's range.

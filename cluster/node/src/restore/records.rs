@@ -6,9 +6,9 @@
 use super::RestoreError;
 use super::rows::{Replica, read_key};
 use crate::api::Phase;
+use crate::coordinator::transactions::record::Record;
 use crate::internal_keys;
 use crate::metadata::{Metadata, TRANSACTIONS};
-use crate::replication::transactions::record::Record;
 use crate::ring::PartitionId;
 use crate::versioning::{ReadRow, Tagged};
 

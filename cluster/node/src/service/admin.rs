@@ -5,17 +5,15 @@ use std::sync::Arc;
 
 use stormglass_world::{Clock, World};
 
-use super::names;
+use super::{WorkerStatus, names};
 use crate::access::Need;
 use crate::context::{Call, Handler, NodeContext, Outcome};
 use crate::flow::SLOW_MIN;
 use crate::kinds;
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
-use crate::metadata::Answer;
-use crate::metadata::{Command, Request};
+use crate::metadata::{Answer, Command, Request};
 use crate::outcome::Error;
 use crate::wire::{ClientRepair, RepairState};
-use crate::workers::WorkerStatus;
 
 pub(super) struct Admin {
     pub(super) context: Arc<NodeContext>,

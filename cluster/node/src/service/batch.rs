@@ -24,13 +24,13 @@ use crate::api::{
     WriteOutcomes, WriteReply, check_batch, malformed,
 };
 use crate::context::{Access, Call, Handler, NodeContext, Outcome, Route};
+use crate::coordinator::transactions::{self, Idempotency};
+use crate::flow::Slot;
 use crate::limits::MAX_BATCH_BYTES;
 use crate::metadata::Conflict;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Level};
 use crate::register::Condition;
-use crate::replication::transactions::{self, Idempotency};
-use crate::rpc::Slot;
 use crate::wire::{ClientDelete, ClientGet, ClientPut, SiblingValues, Version};
 
 /// The items of one batch that run at the same time.

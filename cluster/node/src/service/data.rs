@@ -17,8 +17,10 @@ use crate::api::{
     RegisterRequest, ScanReply, TransactRequest, WriteOptions, WriteReply,
 };
 use crate::context::{Access, Call, Handler, NodeContext, Outcome, Route, Target};
-use crate::coordinator::vote_failures::outlived_by_ballots;
-use crate::coordinator::{Listing, ScanOrder, Versioned};
+use crate::coordinator::caspaxos::vote_failures::outlived_by_ballots;
+use crate::coordinator::modes::{self, Read, Write};
+use crate::coordinator::transactions::{self, Idempotency};
+use crate::coordinator::{Listing, ScanOrder, Versioned, caspaxos};
 use crate::data_model::Definition;
 use crate::kinds::documents::IndexScan;
 use crate::kinds::tables::StaleReads;
@@ -28,8 +30,6 @@ use crate::metadata::Conflict;
 use crate::order::Order;
 use crate::outcome::{Error, ErrorCode, Level};
 use crate::register::Condition;
-use crate::replication::transactions::{self, Idempotency};
-use crate::replication::{self, Read, Write};
 use crate::rpc::RequestNumbers;
 use crate::versioning::{Expiry, RequestId, Stamp, is_context_of_other_key};
 use crate::wire::{
@@ -72,7 +72,7 @@ impl DataService {
         check_causal_context(&target, &write)?;
         write.options = self.settle_options(&target, write.options).await?;
         self.statistics.record_access(&target, &write.key, Access::Write);
-        Ok(replication::write(&self.context, &target, write).await)
+        Ok(modes::write(&self.context, &target, write).await)
     }
 
     /// Executes a command on a linearizable key.
@@ -124,7 +124,7 @@ impl DataService {
             return Err(Error::not_applied(ErrorCode::Unavailable, reason));
         }
         if call.is_forwarded {
-            return Ok(replication::execute_forwarded(&self.context, &target, command).await);
+            return Ok(caspaxos::execute_forwarded(&self.context, &target, command).await);
         }
         if command.is_only_for_nodes()
             || (!command.is_write() && (command.id.is_some() || !command.requirements.is_empty()))
@@ -137,7 +137,7 @@ impl DataService {
             let running = transactions::run_one(&self.context, (target, command), idempotency, deadline);
             return Ok(Outcome::of(Box::pin(running).await));
         }
-        let Some(id) = command.id else { return Ok(replication::execute(&self.context, &target, command).await) };
+        let Some(id) = command.id else { return Ok(caspaxos::execute(&self.context, &target, command).await) };
         command.id = Some(RequestNumbers::adopt(id, call.caller.name()));
         Ok(Box::pin(self.execute_numbered(&target, command, id)).await)
     }
@@ -165,7 +165,7 @@ impl DataService {
         let is_too_late = id.deadline > after(Duration::from_micros(limits::MAX_TIMEOUT_MICROS) + DEADLINE_SLACK);
         let mut outcome = match is_too_late || (id.attempt == 0 && id.deadline < after(target.timeout / 2)) {
             true => Outcome::of(Err(outlived_by_ballots().unknown_if(id.attempt > 0))),
-            false => replication::execute(&self.context, target, command).await,
+            false => caspaxos::execute(&self.context, target, command).await,
         };
         if outcome.completed.result.as_ref().is_err_and(|it| it.code == ErrorCode::ClockSkew && !it.is_unknown()) {
             outcome.completed.result = Ok(RegisterReply::NeedsTransaction(now));
@@ -182,7 +182,7 @@ impl Handler<ClientGet> for DataService {
         self.statistics.record_access(&target, &key, Access::Read);
         let outcome = match may_be_stale(&target) {
             true => Box::pin(self.stale.read(&self.context, &target, read)).await,
-            false => replication::read(&self.context, &target, read).await,
+            false => modes::read(&self.context, &target, read).await,
         };
         Ok(outcome)
     }
@@ -262,7 +262,7 @@ impl Handler<ReadPage> for DataService {
         };
         let outcome = match may_be_stale(&target) {
             true => Box::pin(self.stale.scan(&self.context, &target, &listing)).await,
-            false => replication::scan(&self.context, &target, &listing).await,
+            false => modes::scan(&self.context, &target, &listing).await,
         };
         Ok(outcome.map(|page| {
             let rules = target.rules(&self.context);

@@ -19,7 +19,6 @@
 //! `router.rs` says what each request needs, and which handler gets it. `replicas.rs` is the counterpart for requests from other coordinators.
 
 mod admin;
-mod admission;
 mod audit;
 mod batch;
 mod catalog_tables;
@@ -35,6 +34,7 @@ mod statistics;
 mod system_tables;
 mod transactions;
 mod weight;
+mod worker_status;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -44,20 +44,19 @@ use stormglass_world::send_queue::SMALL_BYTES_MAX;
 use stormglass_world::{Clock, Delivery, Lane, World, probe};
 use tokio::sync::oneshot;
 
-pub(crate) use self::admission::Admission;
 use self::follow_up::FollowUps;
 pub(crate) use self::replicas::ReplicaService;
 use self::router::Handlers;
 use self::statistics::Started;
+pub(crate) use self::worker_status::WorkerStatus;
 use crate::access::{Caller, Origin, TraceId};
 use crate::api::{Reply, Request};
 use crate::context::{Call, NodeContext, Outcome, lane_of};
-use crate::flow::{Ending, InProgress, SLOW_MIN};
+use crate::flow::{Admission, Ending, InProgress, SLOW_MIN};
 use crate::kinds::documents::Migrations;
 use crate::message::{self, Header, Message};
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode, Reported};
-use crate::workers::WorkerStatus;
 use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 

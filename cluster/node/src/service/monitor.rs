@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use stormglass_world::{Clock, Disk, Space, World};
 
-use super::Admission;
 use super::statistics::RequestStatistics;
+use super::{Admission, WorkerStatus};
 use crate::access::Need;
 use crate::api::{IndexStatus, MigrationReport, MigrationReportRequest, NodeStatus, Rpc};
 use crate::backup::Backups;
@@ -27,7 +27,6 @@ use crate::replica::{HUNG_AFTER, disk_fault};
 use crate::status;
 use crate::vitals::Vitals;
 use crate::wire::{ClientHot, Fact, HotState};
-use crate::workers::WorkerStatus;
 
 /// How long a health check waits for the disk to report its free space.
 const SPACE_TIMEOUT: Duration = Duration::from_millis(250);

@@ -18,13 +18,14 @@ use stormglass_world::{Clock, Delivery, Lane, World, linger};
 use super::Admission;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
+use crate::flow::{Slot, Slots};
 use crate::message::{Digests, Header, Inquiry, Message, ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::repair::Repairs;
 use crate::replica::{is_point_read, outdated, serve_batch, serve_replica, serve_with_digests};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
-use crate::rpc::{RecentRequests, Slot, Slots};
+use crate::rpc::RecentRequests;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// How long a request waits for this node to learn of the cluster, the keyspace or the epoch that it names.

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use engine::world::probe;
 
-use super::Admission;
 use super::admin::Admin;
 use super::batch::Batches;
 use super::data::DataService;
@@ -13,11 +12,11 @@ use super::follow_up::FollowUps;
 use super::monitor::Monitor;
 use super::statistics::RequestStatistics;
 use super::transactions::TransactionService;
+use super::{Admission, WorkerStatus};
 use crate::api::{Reply, Request, Rpc};
 use crate::backup::Backups;
 use crate::context::{Call, Handler, NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
-use crate::workers::WorkerStatus;
 
 /// One handler for each group of requests.
 pub(crate) struct Handlers {

@@ -1,10 +1,10 @@
 //! The permission that each request needs, and how it is admitted.
 //! The match for permissions has no wildcard arm, so a new request does not compile without one.
 
-use super::admission::Class;
 use super::audit::command_action;
 use crate::access::Need;
 use crate::api::{RegisterRequest, Request};
+use crate::flow::Class;
 use crate::metadata::{self, is_internal};
 use crate::outcome::{Error, ErrorCode};
 

@@ -15,11 +15,11 @@ use crate::api::{
     TransactReply, TransactRequest, WriteOptions,
 };
 use crate::context::{Access, Call, Handler, NodeContext, Outcome, Target};
+use crate::coordinator::transactions::{self, Idempotency, Plan, not_applied};
 use crate::feed;
 use crate::limits::{self, MAX_TRANSACTION_BYTES, MAX_TRANSACTION_ITEMS};
 use crate::metadata::Conflict;
 use crate::outcome::{Error, ErrorCode, Level};
-use crate::replication::transactions::{self, Idempotency, Plan, not_applied};
 use crate::workers::Builds;
 
 pub(super) struct TransactionService {

@@ -16,8 +16,11 @@ use bytes::Bytes;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Limit, World, probe};
 
+use super::{Next, Worker, report_failure};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
+use crate::coordinator::caspaxos::Store;
+use crate::coordinator::transactions::finish_abandoned;
 use crate::flow::{Backlogs, SLOW_MIN};
 use crate::interceptor::WorkerKind;
 use crate::internal_keys;
@@ -25,12 +28,9 @@ use crate::metadata::{Keyspaces, TRANSACTIONS};
 use crate::outcome::Error;
 use crate::register::Upkeep;
 use crate::replica::Due;
-use crate::replication::Store;
-use crate::replication::transactions::finish_abandoned;
 use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::versioning::Stamp;
-use crate::worker::{Next, Worker, report_failure};
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between passes over the agenda", 400, 20);
 

@@ -15,16 +15,17 @@ use bytes::Bytes;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Instant, Limit, World, probe};
 
+use super::{Next, Worker, report_failure};
 use crate::api::{BuildReport, DuplicateKeys, GetReply};
 use crate::context::NodeContext;
+use crate::coordinator::caspaxos::Store;
+use crate::coordinator::modes::scan;
+use crate::coordinator::transactions::claims::Claims;
 use crate::coordinator::{Listed, Listing, Versioned};
 use crate::interceptor::WorkerKind;
 use crate::metadata::{Command, Request};
 use crate::outcome::{Error, Level};
-use crate::replication::transactions::claims::Claims;
-use crate::replication::{Store, scan};
 use crate::rpc::together;
-use crate::worker::{Next, Worker, report_failure};
 
 const PAGE_ROWS: Limit<usize> = Limit::new("rows in a page of a build", 200, 2);
 const AT_ONCE: usize = 32;

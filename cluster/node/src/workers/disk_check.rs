@@ -24,13 +24,12 @@ use stormglass_world::{Clock, Instant, Rng, World, probe};
 
 use self::doubt::Doubt;
 use super::incarnation::Incarnation;
+use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
-use crate::metadata::{Answer, Clearance, Member, Started};
-use crate::metadata::{Command, Request};
+use crate::metadata::{Answer, Clearance, Command, Member, Request, Started};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::SPEAK_VERSION;
-use crate::worker::{Next, Worker};
 
 /// How long requests wait for the metadata group to confirm the disk after startup. An election takes up to two seconds.
 pub(crate) const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);

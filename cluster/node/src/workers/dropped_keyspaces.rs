@@ -10,13 +10,13 @@ use engine::{Batch, Db, ScanLimits};
 use stormglass_group::Group;
 use stormglass_world::{AnyWorld, probe};
 
+use super::{Next, Worker, report_failure};
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
 use crate::replica::{
     DroppedIds, GcWatermarks, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace,
 };
 use crate::ring::PartitionId;
-use crate::worker::{Next, Worker, report_failure};
 
 /// The retry delay after a failed deletion. A full disk may regain space, and a corrupt block may be rebuilt.
 const RETRY: Duration = Duration::from_secs(1);

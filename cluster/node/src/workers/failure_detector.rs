@@ -14,11 +14,11 @@ use stormglass_world::{Clock, Delivery, Instant, Lane, World};
 use tokio::sync::Mutex;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
+use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
 use crate::message::{Header, Message};
 use crate::swim::Swim;
-use crate::worker::{Next, Worker};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// The inbox capacity. Further messages are dropped, like packet loss.

@@ -15,7 +15,7 @@ use stormglass_group::Group;
 use stormglass_world::{AnyWorld, probe};
 
 use super::release::Release;
-use super::streaming;
+use super::{Next, Worker, report_failure, streaming};
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
 use crate::metadata::{Plan, placement};
@@ -23,7 +23,6 @@ use crate::replica::{store_system_record, system_key};
 use crate::replica_set::NewDisk;
 use crate::ring::{Arrangement, Handover, PartitionId, Placement};
 use crate::startup::StartError;
-use crate::worker::{Next, Worker, report_failure};
 use crate::world::NodeId;
 
 const NAME: &[u8] = b"placement";

@@ -10,11 +10,10 @@ use std::time::Duration;
 use stormglass_group::Group;
 use stormglass_world::{Clock, World};
 
+use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
-use crate::metadata::Answer;
-use crate::metadata::Request;
-use crate::worker::{Next, Worker};
+use crate::metadata::{Answer, Request};
 
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
 const TIMEOUT: Duration = Duration::from_secs(1);

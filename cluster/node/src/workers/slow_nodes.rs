@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use stormglass_world::{Clock, Instant, World, probe};
 
+use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::flow::{LEADER_HANDICAP, Survey};
@@ -15,7 +16,6 @@ use crate::interceptor::WorkerKind;
 use crate::message::{Inquiry, ReplicaRequest};
 use crate::metadata::Request;
 use crate::metrics::Metrics;
-use crate::worker::{Next, Worker};
 use crate::world::NodeId;
 
 const INTERVAL: Duration = Duration::from_millis(200);

@@ -8,10 +8,10 @@ use bytes::Bytes;
 use stormglass_group::Group;
 use stormglass_world::{Clock, World};
 
+use super::{Next, Worker, report_failure};
 use crate::Feature;
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
-use crate::worker::{Next, Worker, report_failure};
 
 /// A corrupt block must be healed first.
 const RETRY: Duration = Duration::from_secs(2);

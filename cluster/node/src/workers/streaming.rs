@@ -18,16 +18,15 @@ use stormglass_world::{Clock, Rng, World, probe};
 use tokio::sync::Notify;
 
 use self::stream::{Stream, Timeouts};
+use super::{Next, Status, Worker, unless_zero};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::interceptor::WorkerKind;
-use crate::metadata::Keyspaces;
-use crate::metadata::{Command, Request};
+use crate::metadata::{Command, Keyspaces, Request};
 use crate::replica::system_key;
 use crate::replica_set::Disk;
 use crate::rpc::together;
 use crate::transfer::{Plan, Progress, Saved};
-use crate::worker::{Next, Status, Worker, unless_zero};
 
 /// How long the metadata group may take to answer a report.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(2);

@@ -12,9 +12,9 @@ use std::time::Duration;
 use engine::Sequence;
 use stormglass_world::{Clock, WallTime, World};
 
+use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
-use crate::worker::{Next, Worker};
 
 const COMPARISON_INTERVAL: Duration = Duration::from_millis(500);
 

@@ -18,12 +18,12 @@ use serde::de::DeserializeOwned;
 use stormglass_group::Group;
 use stormglass_world::{AnyWorld, Clock, Tasks, World, probe};
 
+use super::{Next, Worker};
 use crate::api::ExchangeMarks;
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
 use crate::replica::{store_system_record, system_key};
 use crate::witness::{Runs, keepers};
-use crate::worker::{Next, Worker};
 use crate::world::NodeId;
 
 const RUNS: &[u8] = b"runs";

@@ -1,4 +1,4 @@
-//! Request-response messaging over an unreliable network: reply matching, deduplication and admission control.
+//! Request-response messaging over an unreliable network: reply matching and deduplication.
 //!
 //! ```text
 //!   coordinator ── Exchange 17: ReplicaGet ──▶ n2, n3, n4        replies that echo 17 are queued in the exchange;
@@ -8,25 +8,16 @@
 //! ```
 //!
 //! A put between nodes gets one reply ([`RecentRequests`]), so that a rejected duplicate is not mistaken for the original. A client
-//! request runs once ([`Duplicates`]), because each execution would get a new stamp. [`Slots`] and `window.rs` bound the work in progress.
+//! request runs once ([`Duplicates`]), because each execution would get a new stamp.
 //! This module never retries; only the caller knows whether that is safe.
 
-mod distance;
 mod duplicates;
 mod exchange;
-#[doc(hidden)]
-pub mod gate;
 mod history;
 mod join;
 mod lineage;
 mod recent;
 mod request_numbers;
-mod slots;
-#[doc(hidden)]
-pub mod survey;
-mod throughput;
-#[doc(hidden)]
-pub mod window;
 
 pub use duplicates::{Duplicates, WINDOW as DUPLICATES_WINDOW};
 pub use exchange::{Exchange, Exchanges};
@@ -35,4 +26,3 @@ pub use join::together;
 pub use lineage::{Contact, Lineage};
 pub use recent::RecentRequests;
 pub use request_numbers::{Numbered, RequestNumbers, new_origin};
-pub use slots::{Slot, Slots};

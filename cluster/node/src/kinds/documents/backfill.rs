@@ -23,6 +23,8 @@ use stormglass_world::{Clock, Instant, Limit, World, probe};
 use super::SchemaVersions;
 use crate::api::{MigrationReport, Unconverted};
 use crate::context::{Access, NodeContext, Route};
+use crate::coordinator::caspaxos::propose;
+use crate::coordinator::modes::scan;
 use crate::coordinator::{Level, Listed, Listing, Versioned};
 use crate::data_model::{Definition, Rules};
 use crate::interceptor::WorkerKind;
@@ -30,10 +32,9 @@ use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::metadata::Keyspaces;
 use crate::outcome::Error;
 use crate::register::{Effect, Update, Wanted, Written};
-use crate::replication::{propose, scan};
 use crate::rpc::together;
 use crate::wire::MigrationState;
-use crate::worker::{Next, Worker, report_failure};
+use crate::workers::{Next, Worker, report_failure};
 
 /// Documents per scan page.
 const PAGE: usize = 200;

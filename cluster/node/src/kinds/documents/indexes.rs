@@ -22,7 +22,7 @@ use crate::metadata::Index;
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::IndexWork;
 use crate::wire::{IndexQuery, IndexState, QueryCost};
-use crate::worker::{Next, Worker, report_failure};
+use crate::workers::{Next, Worker, report_failure};
 
 /// The retry delay after an index build or drop fails.
 const RETRY: Duration = Duration::from_secs(1);

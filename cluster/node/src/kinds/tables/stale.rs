@@ -17,8 +17,8 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::api::GetReply;
 use crate::context::{NodeContext, Outcome, Target};
+use crate::coordinator::modes::{self, Read};
 use crate::coordinator::{Listed, Listing, RUN_ROWS_MIN, Versioned};
-use crate::replication::{self, Read};
 use crate::versioning::{ReadRow, Stamp};
 
 /// The rows that a node remembers, in 8 bytes each.
@@ -66,7 +66,7 @@ impl StaleReads {
                 ..GetReply::default()
             }));
         }
-        let outcome = replication::read(context, target, read).await;
+        let outcome = modes::read(context, target, read).await;
         if let Ok(GetReply { value, version: Some(version), .. }) = &outcome.completed.result {
             self.remember(keyspace, &key, *version, value.as_ref());
         }
@@ -86,7 +86,7 @@ impl StaleReads {
             if page.rows.is_empty() && page.next.is_some() && page.sent >= RUN_ROWS_MIN.get() {
                 let mut briefly = target.clone();
                 briefly.timeout /= 4;
-                let outcome = replication::scan(context, &briefly, listing).await;
+                let outcome = modes::scan(context, &briefly, listing).await;
                 if outcome.completed.result.is_ok() {
                     return outcome;
                 }
@@ -94,7 +94,7 @@ impl StaleReads {
             probe("table: one replica answers a scan");
             return Outcome::of(Ok(page));
         }
-        let outcome = replication::scan(context, target, listing).await;
+        let outcome = modes::scan(context, target, listing).await;
         let Ok(page) = &outcome.completed.result else { return outcome };
         page.rows.iter().for_each(|(key, Versioned { value, version, .. })| {
             self.remember(keyspace, key, *version, Some(&value.value))

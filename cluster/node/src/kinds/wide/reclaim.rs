@@ -13,7 +13,7 @@ use stormglass_world::{Clock, World, probe};
 use crate::context::NodeContext;
 use crate::interceptor::WorkerKind;
 use crate::repair::Repairs;
-use crate::worker::{Next, Worker, report_failure};
+use crate::workers::{Next, Worker, report_failure};
 
 /// The pause between passes.
 const INTERVAL: Duration = Duration::from_secs(60);

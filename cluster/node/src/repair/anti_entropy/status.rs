@@ -20,7 +20,7 @@ use crate::repair::{Pass, Passes};
 use crate::replica::system_key;
 use crate::ring::PartitionId;
 use crate::wire::{RepairPass, RepairState};
-use crate::worker::{Status, unless_zero};
+use crate::workers::{Status, unless_zero};
 
 /// The key prefix of the records, and the end of that prefix's range.
 const NAME: &[u8] = b"repaired/";

@@ -15,11 +15,12 @@ use engine::{Batch, Expected, ScanLimits};
 
 use super::{ENTRIES, prefix};
 use crate::documents::{key_of, write_entry};
+use crate::flow::Refusal;
 use crate::internal_keys;
 use crate::message::ScanRequest;
 use crate::replica::keys::partition_in;
 use crate::replica::scan::{Merged, ReplicaPage};
-use crate::replica::{InlineKey, Refusal, Replica, engine_key, inline_key};
+use crate::replica::{InlineKey, Replica, engine_key, inline_key};
 use crate::ring::PartitionId;
 use crate::versioning::{ReadRow, Row, Stamp};
 

@@ -19,7 +19,8 @@ use engine::{Batch, Expected, ScanLimits};
 
 use super::{Catalogue, KeptIndex, PROGRESS, Stage, prefix};
 use crate::documents::IndexDefinition;
-use crate::replica::{PREFIX_BYTES, Refusal, Replica, keys_of, system_key};
+use crate::flow::Refusal;
+use crate::replica::{PREFIX_BYTES, Replica, keys_of, system_key};
 use crate::ring::PartitionId;
 
 /// Bytes of rows backfilled per batch. Reduced when client writes cause conflicts.

@@ -11,9 +11,9 @@ use engine::ScanLimits;
 use engine::world::{invariant, observer};
 
 use super::agenda::AGENDA;
-use super::{ENTRIES, Stage, prefix};
-use super::{KeptIndex, catalogue_key};
-use crate::replica::{PREFIX_BYTES, Refusal, Replica, keys_of};
+use super::{ENTRIES, KeptIndex, Stage, catalogue_key, prefix};
+use crate::flow::Refusal;
+use crate::replica::{PREFIX_BYTES, Replica, keys_of};
 use crate::ring::PartitionId;
 
 /// Maximum faults reported.

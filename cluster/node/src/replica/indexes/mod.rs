@@ -27,8 +27,9 @@ use engine::world::linger;
 use engine::{Batch, Entry, Expected, Snapshot};
 use serde::{Deserialize, Serialize};
 
-use super::{Refusal, Replica, engine_key, keys_of, system_key};
+use super::{Replica, engine_key, keys_of, system_key};
 use crate::documents::{IndexDefinition, ValueFormat};
+use crate::flow::Refusal;
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
 

@@ -14,10 +14,11 @@ use engine::{ScanLimits, Snapshot};
 
 use super::{AGENDA, Stage, prefix};
 use crate::documents::{Query, key_of};
+use crate::flow::Refusal;
 use crate::message::{IndexRange, KeyRange, ScanRequest};
 use crate::order::Order;
 use crate::replica::scan::{Merged, ReplicaPage};
-use crate::replica::{Refusal, Replica, engine_key};
+use crate::replica::{Replica, engine_key};
 use crate::versioning::ReadRow;
 
 /// The summaries and displaced documents that one page may read, in bytes.

@@ -14,7 +14,8 @@ use engine::{Batch, Direction, Expected};
 
 use super::{ENTRIES, KeptIndex, Stage, prefix};
 use crate::documents::key_of;
-use crate::replica::{PREFIX_BYTES, Refusal, Replica, engine_key, keys_of};
+use crate::flow::Refusal;
+use crate::replica::{PREFIX_BYTES, Replica, engine_key, keys_of};
 use crate::ring::PartitionId;
 
 impl Replica {

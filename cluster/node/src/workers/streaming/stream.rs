@@ -15,8 +15,9 @@ use stormglass_world::{Clock, Limit, World, probe};
 
 use super::{PAUSE, Round};
 use crate::coordinator::Coordinator;
+use crate::flow::Refusal;
 use crate::message::{ReplicaReply, ReplicaRequest};
-use crate::replica::{Refusal, range_of};
+use crate::replica::range_of;
 use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::transfer::{Cursor, SetId, Setback};
