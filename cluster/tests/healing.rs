@@ -4,7 +4,6 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 use engine::blocking::BlockingDb;
-use engine::world::real::RealWorld;
 use engine::{Batch, Entry, ScanLimits};
 use serde_json::Value;
 
@@ -16,7 +15,7 @@ fn told(words: &str, address: &str) -> Value {
 }
 
 /// The user rows in a stopped node's directory.
-fn rows(data: &BlockingDb<RealWorld>) -> Vec<(Bytes, Entry)> {
+fn rows(data: &BlockingDb) -> Vec<(Bytes, Entry)> {
     let of_users = (Bound::Included(Bytes::from_static(&[0, 0, 0, 1])), Bound::Unbounded);
     data.scan(of_users, ScanLimits { entries: 1_000, bytes: 1 << 20 }, &data.snapshot()).unwrap().entries
 }

@@ -18,7 +18,7 @@ use cluster::node::Node;
 use cluster::ring::Placement;
 use cluster::world::{ClientId, NodeId};
 use engine::world::TaskHandle;
-use sim::world::{NodeSettings, NodeWorld, SimulatedNode, Simulator, run_sealed, thread_cpu_micros};
+use sim::world::{NodeSettings, SimulatedNode, Simulator, run_sealed, thread_cpu_micros};
 
 const PARTITIONS: u32 = 1_024;
 const KEYS_PER_NODE: u64 = 1_000;
@@ -32,7 +32,7 @@ struct Cluster {
     simulator: Simulator,
     size: u16,
     machines: BTreeMap<NodeId, SimulatedNode>,
-    serving: Arc<Mutex<BTreeMap<NodeId, Node<NodeWorld>>>>,
+    serving: Arc<Mutex<BTreeMap<NodeId, Node>>>,
     clients: u64,
 }
 
@@ -82,7 +82,7 @@ impl Cluster {
 
     /// Waits until every running node has a placement that is at rest and satisfies `holds`.
     async fn until(&self, holds: impl Fn(&Placement) -> bool) {
-        let is_there = |node: &Node<NodeWorld>| {
+        let is_there = |node: &Node| {
             let placement = node.group().placement();
             placement.epoch() > 0 && !placement.is_moving() && holds(&placement)
         };

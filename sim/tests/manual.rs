@@ -18,10 +18,9 @@ mod names {
 }
 
 use engine::{Db, Error, Options};
-use sim::world::SoloWorld;
 
 #[expect(dead_code, reason = "it only has to compile")]
-async fn engine_names(db: Db<SoloWorld>, error: Error) -> bool {
+async fn engine_names(db: Db, error: Error) -> bool {
     let _ = (db.reclaimer(), db.probe_disk().await, db.stalled_for());
     let options = Options::default();
     let _ = (options.durability, options.memory_bytes, options.memtable_bytes, options.segment_bytes);

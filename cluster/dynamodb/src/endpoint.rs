@@ -5,12 +5,11 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use engine::world::Clock;
+use engine::world::{Clock, World};
 use serde_json::Value as Json;
 use stormglass_node::access::{Credential, Origin};
 use stormglass_node::node::Node;
-use stormglass_node::world::ClusterWorld;
-use stormglass_world::any::{AnyClusterWorld, BoxFuture};
+use stormglass_world::any::BoxFuture;
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::operations::{self, Call, Shared, definition, expiry, sizes};
@@ -54,15 +53,15 @@ impl Endpoint {
     }
 
     /// Executes a request on `node`. `target` is its header `X-Amz-Target`.
-    pub async fn serve<W: ClusterWorld>(&self, node: &Node<W>, origin: Origin, target: &str, body: &[u8]) -> Response {
+    pub async fn serve(&self, node: &Node, origin: Origin, target: &str, body: &[u8]) -> Response {
         self.serve_at(None, node, origin, target, body).await
     }
 
     /// Like [`Endpoint::serve`], with the request's header `Host`, which `DescribeEndpoints` returns.
-    pub async fn serve_at<W: ClusterWorld>(
+    pub async fn serve_at(
         &self,
         host: Option<&str>,
-        node: &Node<W>,
+        node: &Node,
         origin: Origin,
         target: &str,
         body: &[u8],
@@ -98,16 +97,16 @@ impl Endpoint {
     }
 
     /// Deletes expired items and streams, estimates the sizes of tables, and never returns. Any number of nodes may do that at once.
-    pub async fn expire_items<W: ClusterWorld>(&self, node: &Node<W>) {
+    pub async fn expire_items(&self, node: &Node) {
         let clock = node.world().clock();
         loop {
             clock.sleep_until(clock.now() + SWEEP_INTERVAL).await;
             self.sweep(node).await;
-            self.estimate_sizes(&node.erased()).await;
+            self.estimate_sizes(node).await;
         }
     }
 
-    fn estimate_sizes<'a>(&'a self, node: &'a Node<AnyClusterWorld>) -> BoxFuture<'a, ()> {
+    fn estimate_sizes<'a>(&'a self, node: &'a Node) -> BoxFuture<'a, ()> {
         Box::pin(async move {
             let store = || NodeStore::new(node, Credential::Node.into());
             for name in store().map(|store| sizes::outdated(self.call(&store))).unwrap_or_default() {
@@ -116,12 +115,6 @@ impl Endpoint {
                 }
             }
         })
-    }
-
-    /// The deletions of one round of [`Endpoint::expire_items`].
-    #[doc(hidden)]
-    pub async fn sweep<W: ClusterWorld>(&self, node: &Node<W>) {
-        self.sweep_erased(&node.erased()).await;
     }
 
     /// Like [`Endpoint::sweep`], on any store.
@@ -138,7 +131,8 @@ impl Endpoint {
         })
     }
 
-    fn sweep_erased<'a>(&'a self, node: &'a Node<AnyClusterWorld>) -> BoxFuture<'a, ()> {
+    /// The deletions of one round of [`Endpoint::expire_items`].
+    pub fn sweep<'a>(&'a self, node: &'a Node) -> BoxFuture<'a, ()> {
         Box::pin(async move {
             let store = || NodeStore::new(node, Credential::Node.into());
             for name in store().map(|store| store.table_names()).unwrap_or_default() {

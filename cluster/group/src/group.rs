@@ -68,7 +68,7 @@ pub struct View {
 
 struct Shared {
     world: AnyClusterWorld,
-    db: Db<AnyWorld>,
+    db: Db,
     between_batches: Arc<tokio::sync::Mutex<()>>,
     node: NodeId,
     inbox: mpsc::Sender<Event>,
@@ -234,7 +234,7 @@ impl Group {
 
     /// The storage engine that holds the metadata.
     #[doc(hidden)]
-    pub fn db(&self) -> &Db<AnyWorld> {
+    pub fn db(&self) -> &Db {
         &self.shared.db
     }
 

@@ -11,7 +11,7 @@
 use std::sync::Arc;
 
 use engine::{Batch, Db};
-use stormglass_world::{AnyWorld, Limit};
+use stormglass_world::Limit;
 use tokio::sync::{Mutex, Notify};
 
 /// Size limits of a batch and of a snapshot piece, well below the engine's limits.
@@ -63,7 +63,7 @@ impl Steps {
     /// because freeing space takes a metadata change. `progress` is notified before each batch but the first.
     pub(super) fn write(
         mut self,
-        db: Db<AnyWorld>,
+        db: Db,
         between_batches: Arc<Mutex<()>>,
         progress: Arc<Notify>,
     ) -> impl Future<Output = Result<(), engine::Error>> + Send + use<> {

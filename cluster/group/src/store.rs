@@ -138,7 +138,7 @@ pub async fn mark_restored(
     marked
 }
 
-async fn mark(db: &Db<AnyWorld>, disk: u64, backup: u64, taken_micros: u64) -> Result<(), engine::Error> {
+async fn mark(db: &Db, disk: u64, backup: u64, taken_micros: u64) -> Result<(), engine::Error> {
     let (cluster, before) =
         db.get(b"identity").await?.and_then(|identity| two_numbers(&identity.value)).unwrap_or((0, 0));
     let batch = Batch::new()
@@ -155,7 +155,7 @@ async fn mark(db: &Db<AnyWorld>, disk: u64, backup: u64, taken_micros: u64) -> R
 
 /// The member's durable storage.
 pub(super) struct Store {
-    db: Db<AnyWorld>,
+    db: Db,
     /// Held during a write of several batches, so that no checkpoint has only some of them.
     pub(super) between_batches: Arc<Mutex<()>>,
     /// Notified when such a write has completed a batch, and goes on.
@@ -169,7 +169,7 @@ pub(super) struct Store {
 }
 
 impl Store {
-    pub(super) fn db(&self) -> &Db<AnyWorld> {
+    pub(super) fn db(&self) -> &Db {
         &self.db
     }
 

@@ -18,13 +18,13 @@ use crate::ring::{DATA_KEYSPACE, PartitionId};
 const OWNER: &str = "an embedded database";
 
 /// A database directory without a cluster.
-pub struct Embedded<W: World> {
-    db: Db<W>,
+pub struct Embedded {
+    db: Db,
 }
 
-impl<W: World> Embedded<W> {
+impl Embedded {
     /// Opens the directory; creates it when `options` say so.
-    pub async fn open(world: W, directory: &Path, options: Options) -> Result<Self, StartError> {
+    pub async fn open<W: World>(world: W, directory: &Path, options: Options) -> Result<Self, StartError> {
         refuse_other_owner(&world, directory, &options).await?;
         let (db, _) = Db::open(world, directory, options).await?;
         if let Err(error) = claim(&db, directory, OWNER).await {
@@ -35,7 +35,7 @@ impl<W: World> Embedded<W> {
     }
 
     /// Like [`Embedded::open`], for a caller that only reads. A directory without write access, such as a snapshot, is opened read-only.
-    pub async fn open_for_reading(world: W, directory: &Path, options: Options) -> Result<Self, StartError> {
+    pub async fn open_for_reading<W: World>(world: W, directory: &Path, options: Options) -> Result<Self, StartError> {
         match Self::open(world.clone(), directory, options.clone()).await {
             Err(StartError::Engine(engine::Error::Disk(error))) if error.kind == DiskErrorKind::PermissionDenied => {}
             opened => return opened,
@@ -49,7 +49,7 @@ impl<W: World> Embedded<W> {
     }
 
     /// The underlying storage engine.
-    pub fn db(&self) -> &Db<W> {
+    pub fn db(&self) -> &Db {
         &self.db
     }
 

@@ -50,12 +50,11 @@ const DRAIN_POLL: Duration = Duration::from_millis(2);
 
 /// A running node. Clones are the same node.
 #[derive(Clone)]
-pub struct Node<W: ClusterWorld> {
+pub struct Node {
     parts: Arc<Parts>,
-    world: W,
 }
 
-/// The node itself. It does not name the type of its world, and so is compiled once.
+/// What the clones of a node share.
 struct Parts {
     context: Arc<NodeContext>,
     admission: Arc<Admission>,
@@ -83,41 +82,49 @@ impl Parts {
     }
 }
 
-impl<W: ClusterWorld> Node<W> {
+impl Node {
     /// Opens a node that gets its cluster state from the metadata group: from its disk, from `founding` if the disk has none, or from the
     /// cluster that adds it. A node that has lost its disk must not bootstrap again.
-    pub async fn start_in_group(world: W, config: NodeConfig, founding: Option<&Founding>) -> Result<Self, StartError> {
-        let parts = Parts::start_unlisted(AnyClusterWorld::new(world.clone()), config, founding, 0).await?;
-        Ok(Self::of(world, parts))
+    pub async fn start_in_group<W: ClusterWorld>(
+        world: W,
+        config: NodeConfig,
+        founding: Option<&Founding>,
+    ) -> Result<Self, StartError> {
+        let parts = Parts::start_unlisted(AnyClusterWorld::new(world), config, founding, 0).await?;
+        Ok(Self::of(parts))
     }
 
     /// Opens a node as `stormglass serve` does. With a `cluster` id, it never bootstraps and belongs to no other cluster. A node
     /// handles no requests until [`Node::serve`] is called.
-    pub async fn start_as_configured(world: W, config: NodeConfig, cluster: Option<u64>) -> Result<Self, StartError> {
+    pub async fn start_as_configured<W: ClusterWorld>(
+        world: W,
+        config: NodeConfig,
+        cluster: Option<u64>,
+    ) -> Result<Self, StartError> {
         let pinned = cluster.unwrap_or(0);
-        let erased = AnyClusterWorld::new(world.clone());
+        let erased = AnyClusterWorld::new(world);
         let starting = if config.is_in_group {
             Parts::start_unlisted(erased, config, None, pinned)
         } else {
             Parts::start_listed(erased, config, BTreeMap::new(), CLUSTER_VERSION, pinned)
         };
-        Ok(Self::of(world, starting.await?))
+        Ok(Self::of(starting.await?))
     }
 
     /// Opens a node whose configuration lists the members. A new cluster begins with these zones, and at most at this cluster version.
     #[doc(hidden)]
-    pub async fn start_at_version(
+    pub async fn start_at_version<W: ClusterWorld>(
         world: W,
         config: NodeConfig,
         zones: BTreeMap<NodeId, String>,
         cluster_version: u32,
     ) -> Result<Self, StartError> {
-        let parts = Parts::start_listed(AnyClusterWorld::new(world.clone()), config, zones, cluster_version, 0).await?;
-        Ok(Self::of(world, parts))
+        let parts = Parts::start_listed(AnyClusterWorld::new(world), config, zones, cluster_version, 0).await?;
+        Ok(Self::of(parts))
     }
 
-    fn of(world: W, parts: Parts) -> Self {
-        Self { parts: Arc::new(parts), world }
+    fn of(parts: Parts) -> Self {
+        Self { parts: Arc::new(parts) }
     }
 
     fn context(&self) -> &Arc<NodeContext> {
@@ -194,15 +201,8 @@ impl<W: ClusterWorld> Node<W> {
     }
 
     /// Its clock, disk and network, for a front end in its process.
-    pub fn world(&self) -> &W {
-        &self.world
-    }
-
-    /// The same node without the type of its world, for a front end that is compiled once.
-    #[doc(hidden)]
-    pub fn erased(&self) -> Node<AnyClusterWorld> {
-        let context = self.context();
-        Node { parts: self.parts.clone(), world: context.world.clone() }
+    pub fn world(&self) -> &AnyClusterWorld {
+        &self.context().world
     }
 
     /// A client for a front end in this process, with the permissions of `origin`. It has no session.

@@ -25,8 +25,7 @@ use prometheus_client::registry::Registry;
 use stormglass_node::node::Node;
 use stormglass_node::system::{LatencyHistogram, OperationCount};
 use stormglass_node::vitals::Vitals;
-use stormglass_node::world::ClusterWorld;
-use stormglass_world::Clock as _;
+use stormglass_world::{Clock as _, World as _};
 
 use crate::security::NodeSecurity;
 use crate::tls::Tls;
@@ -272,8 +271,8 @@ fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
 }
 
 /// All metrics of a node.
-pub(crate) async fn of<W: ClusterWorld>(
-    node: &Node<W>,
+pub(crate) async fn of(
+    node: &Node,
     vitals: &Vitals,
     security: Option<&NodeSecurity>,
     responses: &Responses,

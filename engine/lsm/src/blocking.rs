@@ -38,24 +38,19 @@ fn block<T>(wait: Wait, future: impl Future<Output = T>) -> T {
 }
 
 /// A blocking wrapper around [`Db`].
-pub struct BlockingDb<W: World> {
-    db: Db<W>,
+#[derive(Clone)]
+pub struct BlockingDb {
+    db: Db,
     wait: Wait,
 }
 
-impl<W: World> Clone for BlockingDb<W> {
-    fn clone(&self) -> Self {
-        Self { db: self.db.clone(), wait: self.wait }
-    }
-}
-
-impl<W: World> BlockingDb<W> {
+impl BlockingDb {
     /// See [`Db::open`].
     ///
     /// # Errors
     ///
     /// Those of [`Db::open`].
-    pub fn open(world: W, wait: Wait, directory: &Path, options: Options) -> Result<(Self, Recovery), Error> {
+    pub fn open<W: World>(world: W, wait: Wait, directory: &Path, options: Options) -> Result<(Self, Recovery), Error> {
         let (db, recovery) = block(wait, Db::open(world, directory, options))?;
         Ok((Self { db, wait }, recovery))
     }
@@ -80,13 +75,18 @@ impl<W: World> BlockingDb<W> {
     /// # Errors
     ///
     /// Those of [`Db::open_read_only`].
-    pub fn open_read_only(world: W, wait: Wait, directory: &Path, options: Options) -> Result<(Self, Recovery), Error> {
+    pub fn open_read_only<W: World>(
+        world: W,
+        wait: Wait,
+        directory: &Path,
+        options: Options,
+    ) -> Result<(Self, Recovery), Error> {
         let (db, recovery) = block(wait, Db::open_read_only(world, directory, options))?;
         Ok((Self { db, wait }, recovery))
     }
 
     /// The underlying [`Db`], for methods that have no blocking form.
-    pub fn db(&self) -> &Db<W> {
+    pub fn db(&self) -> &Db {
         &self.db
     }
 
@@ -185,7 +185,7 @@ impl<W: World> BlockingDb<W> {
         range: (Bound<Bytes>, Bound<Bytes>),
         direction: Direction,
         snapshot: &Snapshot,
-    ) -> Result<BlockingIter<W>, Error> {
+    ) -> Result<BlockingIter, Error> {
         self.iterate_with(range, direction, snapshot, IterateOptions::default())
     }
 
@@ -200,17 +200,17 @@ impl<W: World> BlockingDb<W> {
         direction: Direction,
         snapshot: &Snapshot,
         options: IterateOptions,
-    ) -> Result<BlockingIter<W>, Error> {
+    ) -> Result<BlockingIter, Error> {
         Ok(BlockingIter { iter: self.db.iterate_with(range, direction, snapshot, options)?, wait: self.wait })
     }
 
     /// See [`Db::transaction`].
-    pub fn transaction(&self, isolation: Isolation) -> BlockingTransaction<W> {
+    pub fn transaction(&self, isolation: Isolation) -> BlockingTransaction {
         BlockingTransaction { transaction: self.db.transaction(isolation), wait: self.wait }
     }
 
     /// See [`Db::changes`].
-    pub fn changes(&self, from: Sequence) -> BlockingChanges<W> {
+    pub fn changes(&self, from: Sequence) -> BlockingChanges {
         BlockingChanges { changes: self.db.changes(from), wait: self.wait }
     }
 
@@ -306,12 +306,12 @@ impl<W: World> BlockingDb<W> {
 }
 
 /// A blocking wrapper around [`Iter`].
-pub struct BlockingIter<W: World> {
-    iter: Iter<W>,
+pub struct BlockingIter {
+    iter: Iter,
     wait: Wait,
 }
 
-impl<W: World> Iterator for BlockingIter<W> {
+impl Iterator for BlockingIter {
     type Item = Result<(Bytes, Entry), Error>;
 
     fn next(&mut self) -> Option<Self::Item> {
@@ -320,12 +320,12 @@ impl<W: World> Iterator for BlockingIter<W> {
 }
 
 /// A blocking wrapper around [`Transaction`].
-pub struct BlockingTransaction<W: World> {
-    transaction: Transaction<W>,
+pub struct BlockingTransaction {
+    transaction: Transaction,
     wait: Wait,
 }
 
-impl<W: World> BlockingTransaction<W> {
+impl BlockingTransaction {
     /// See [`Transaction::get`].
     ///
     /// # Errors
@@ -356,12 +356,12 @@ impl<W: World> BlockingTransaction<W> {
 }
 
 /// A blocking wrapper around [`Changes`].
-pub struct BlockingChanges<W: World> {
-    changes: Changes<W>,
+pub struct BlockingChanges {
+    changes: Changes,
     wait: Wait,
 }
 
-impl<W: World> BlockingChanges<W> {
+impl BlockingChanges {
     /// See [`Changes::next`].
     ///
     /// # Errors

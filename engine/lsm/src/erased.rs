@@ -1,7 +1,7 @@
 //! What lets the engine be compiled once, in this crate, whichever worlds its callers use.
 //!
 //! ```text
-//!   the caller's crate   Db<W>, Iter<W>, verify<D>, ...     wrappers that erase the world and forward
+//!   the caller's crate   Db, Iter, verify<D>, ...           `async fn`s and generic code that only forward
 //!   this crate           Handle, Core, ... on AnyWorld      everything else
 //! ```
 //!

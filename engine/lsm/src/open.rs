@@ -33,7 +33,7 @@ use crate::world::real::{self, RealWorld};
 /// assert!(db.get(b"storm")?.is_none());
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-pub type Database = BlockingDb<RealWorld>;
+pub type Database = BlockingDb;
 
 /// Opens the database in `directory`, creating it if necessary.
 ///

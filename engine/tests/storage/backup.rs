@@ -20,7 +20,7 @@ fn backups() -> &'static Path {
     Path::new(BACKUPS)
 }
 
-async fn write(db: &Db<MemoryWorld>, numbers: std::ops::RangeInclusive<u64>) {
+async fn write(db: &Db, numbers: std::ops::RangeInclusive<u64>) {
     for number in numbers {
         db.put(key_of(number), value_of(number)).await.expect("a write");
     }

@@ -11,7 +11,7 @@ use crate::support::{
     DIRECTORY, Keep, MemoryWorld, Trouble, key_of, numbered_prefix, run, segment, settle, with, write_numbered,
 };
 
-async fn opened(options: Options) -> (MemoryWorld, Db<MemoryWorld>) {
+async fn opened(options: Options) -> (MemoryWorld, Db) {
     let world = MemoryWorld::new();
     let (db, _) = world.open(options).await.expect("an engine");
     // Wait until the space reserve is allocated.

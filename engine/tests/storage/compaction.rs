@@ -23,7 +23,7 @@ fn options(compaction_jobs: usize) -> Options {
     }
 }
 
-async fn write(db: &Db<MemoryWorld>, round: u64, keys: u64) {
+async fn write(db: &Db, round: u64, keys: u64) {
     for key in 0..keys {
         db.put(format!("key {key:05}"), format!("{round} {}", "v".repeat(200))).await.expect("a write");
     }
@@ -31,10 +31,7 @@ async fn write(db: &Db<MemoryWorld>, round: u64, keys: u64) {
 }
 
 /// Requests a full compaction and returns once it has written its first table.
-async fn begin_merging(
-    world: &MemoryWorld,
-    db: &Db<MemoryWorld>,
-) -> tokio::task::JoinHandle<Result<(), engine::Error>> {
+async fn begin_merging(world: &MemoryWorld, db: &Db) -> tokio::task::JoinHandle<Result<(), engine::Error>> {
     let before = tables_begun(world);
     let merging = tokio::spawn({
         let db = db.clone();

@@ -14,7 +14,7 @@ fn options() -> Options {
 }
 
 /// Scans all keys forward and counts the blocks read.
-async fn scan(db: &Db<MemoryWorld>) -> (Vec<Vec<u8>>, u64) {
+async fn scan(db: &Db) -> (Vec<Vec<u8>>, u64) {
     let before = db.statistics().reads.blocks;
     let mut found = Vec::new();
     let snapshot = db.snapshot();

@@ -114,7 +114,7 @@ fn whatever_single_call_fails_nothing_acknowledged_is_lost_and_no_answer_is_wron
 }
 
 /// Writes up to `most` numbered values until one is rejected. Returns the number written and the error.
-async fn write_until_refused(db: &Db<MemoryWorld>, from: u64, most: u64) -> (u64, Option<Error>) {
+async fn write_until_refused(db: &Db, from: u64, most: u64) -> (u64, Option<Error>) {
     for index in from..from + most {
         if let Err(error) = db.put(format!("key {index}"), vec![b'v'; 300]).await {
             return (index - from, Some(error));

@@ -22,7 +22,7 @@ fn text(lines: &[WalLine], summary: &WalSummary) -> String {
 }
 
 /// Two segments: the first with a batch and a delete, the second begun by a rotation.
-async fn sample() -> (MemoryWorld, Db<MemoryWorld>) {
+async fn sample() -> (MemoryWorld, Db) {
     let world = MemoryWorld::new();
     let options = Options { segment_bytes: 150, ..Options::default() };
     let (db, _) = world.open(options).await.expect("an engine");

@@ -23,7 +23,7 @@ const KEYS: u64 = 300;
 
 struct Player {
     world: MemoryWorld,
-    db: Db<MemoryWorld>,
+    db: Db,
     snapshots: Vec<Snapshot>,
     answers: Vec<String>,
 }

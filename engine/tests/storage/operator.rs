@@ -24,7 +24,7 @@ async fn sample() -> MemoryDisk {
     world.disk
 }
 
-async fn fill(db: &Db<MemoryWorld>) {
+async fn fill(db: &Db) {
     db.put("apple", "red").await.expect("a write");
     let before = db.snapshot();
     for number in 0..20 {

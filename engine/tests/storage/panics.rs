@@ -33,7 +33,7 @@ fn is_refused_with_the_reason<T>(answer: Result<T, Error>) -> bool {
 }
 
 /// Checks that writes are rejected, reads work, and the directory can be reopened.
-async fn ends_well(world: &MemoryWorld, db: Db<MemoryWorld>) {
+async fn ends_well(world: &MemoryWorld, db: Db) {
     assert!(is_refused_with_the_reason(soon(db.put("later", "value")).await));
     assert!(is_refused_with_the_reason(soon(db.sync()).await));
     assert!(is_refused_with_the_reason(soon(db.flush()).await));

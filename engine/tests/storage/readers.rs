@@ -17,14 +17,14 @@ enum Place {
 const PLACES: [Place; 3] = [Place::Memtable, Place::Flushed, Place::Compacted];
 
 /// With `a` and `m` in a table.
-async fn open() -> Db<MemoryWorld> {
+async fn open() -> Db {
     let (db, _) = MemoryWorld::new().open(Options::default()).await.expect("an engine");
     db.write(db.batch().put("a", "old").put("m", "old")).await.expect("a write");
     db.flush().await.expect("a flush");
     db
 }
 
-async fn move_to(db: &Db<MemoryWorld>, place: Place) {
+async fn move_to(db: &Db, place: Place) {
     if !matches!(place, Place::Memtable) {
         db.flush().await.expect("a flush");
     }

@@ -28,17 +28,17 @@ fn key(index: u64) -> Vec<u8> {
     format!("key {index:05}").into_bytes()
 }
 
-async fn write(db: &Db<MemoryWorld>, keys: impl Iterator<Item = u64>, version: u8) -> Rows {
+async fn write(db: &Db, keys: impl Iterator<Item = u64>, version: u8) -> Rows {
     let rows: Rows = keys.map(|index| (key(index), vec![version; 1_000])).collect();
     db.write(rows.iter().fold(Batch::new(), |batch, (key, value)| batch.put(key, value))).await.expect("a write");
     rows
 }
 
-async fn delete(db: &Db<MemoryWorld>, from: u64, until: u64) {
+async fn delete(db: &Db, from: u64, until: u64) {
     db.write(Batch::new().delete_range(key(from), Some(&key(until)))).await.expect("a write");
 }
 
-async fn read(db: &Db<MemoryWorld>, direction: Direction) -> Result<Rows, Error> {
+async fn read(db: &Db, direction: Direction) -> Result<Rows, Error> {
     let (mut rows, mut iteration) = (Rows::new(), db.iterate(all_keys(), direction, &db.snapshot())?);
     while let Some((key, entry)) = iteration.next().await? {
         rows.insert(key.to_vec(), entry.value.to_vec());
@@ -46,13 +46,13 @@ async fn read(db: &Db<MemoryWorld>, direction: Direction) -> Result<Rows, Error>
     Ok(rows)
 }
 
-async fn assert_holds(db: &Db<MemoryWorld>, rows: &Rows) {
+async fn assert_holds(db: &Db, rows: &Rows) {
     for direction in [Direction::Forward, Direction::Backward] {
         assert!(read(db, direction).await.expect("a scan") == *rows, "{direction:?}");
     }
 }
 
-async fn after_power_loss(world: &MemoryWorld) -> Db<MemoryWorld> {
+async fn after_power_loss(world: &MemoryWorld) -> Db {
     MemoryWorld::on(world.disk().after_power_loss(Keep::Nothing)).open(options()).await.expect("it opens").0
 }
 

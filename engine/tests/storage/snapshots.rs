@@ -29,7 +29,7 @@ fn strategies() -> [Strategy; 4] {
     ]
 }
 
-async fn everything(db: &Db<MemoryWorld>, snapshot: &Snapshot) -> Vec<(String, u64)> {
+async fn everything(db: &Db, snapshot: &Snapshot) -> Vec<(String, u64)> {
     let mut iteration = db.iterate(all_keys(), Direction::Forward, snapshot).expect("an iteration");
     let mut found = Vec::new();
     while let Some((key, entry)) = iteration.next().await.expect("a key") {
@@ -39,11 +39,11 @@ async fn everything(db: &Db<MemoryWorld>, snapshot: &Snapshot) -> Vec<(String, u
 }
 
 /// The versions and tombstones stored in tables.
-fn entries(db: &Db<MemoryWorld>) -> u64 {
+fn entries(db: &Db) -> u64 {
     db.statistics().levels.iter().map(|level| level.entries).sum()
 }
 
-async fn write_round(db: &Db<MemoryWorld>, round: u64) {
+async fn write_round(db: &Db, round: u64) {
     for index in 0..20 {
         db.put(format!("key {index:02}"), format!("{round} {}", "v".repeat(200))).await.expect("a write");
     }

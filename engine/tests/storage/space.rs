@@ -17,7 +17,7 @@ fn small() -> Options {
 }
 
 /// Puts values until one is rejected, which must be for lack of space.
-async fn fill(db: &Db<MemoryWorld>, allowed: &mut AllowedValues, name: &str) {
+async fn fill(db: &Db, allowed: &mut AllowedValues, name: &str) {
     for number in 0..10_000 {
         let (key, value) = (format!("{name} {number:04}"), "v".repeat(300));
         let answer = db.put(&key, &value).await.map(drop);
@@ -31,7 +31,7 @@ async fn fill(db: &Db<MemoryWorld>, allowed: &mut AllowedValues, name: &str) {
     panic!("the disk never filled up");
 }
 
-async fn delete(db: &Db<MemoryWorld>, allowed: &mut AllowedValues, key: &str) {
+async fn delete(db: &Db, allowed: &mut AllowedValues, key: &str) {
     allowed.note(key, None, db.delete(key).await.map(drop));
     assert_eq!(db.get(key.as_bytes()).await.expect("a read"), None, "{key} was not deleted");
 }

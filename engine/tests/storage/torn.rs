@@ -11,7 +11,7 @@ use std::assert_matches;
 use std::path::{Path, PathBuf};
 
 use engine::world::Disk;
-use engine::{Db, Durability, Error, Fault, Options, Sequence};
+use engine::{Durability, Error, Fault, Options, Sequence};
 
 use crate::support::{
     DIRECTORY, Keep, MemoryDisk, MemoryWorld, key_of, numbered_prefix, run, segment, value_of, with, write_numbered,
@@ -306,7 +306,7 @@ fn an_atomic_batch_is_recovered_whole_or_not_at_all() {
         let log = world.disk.content(&segment(1)).expect("a log");
         for length in 60..=log.len() {
             let disk = altered(&world.disk.after_power_loss(Keep::Nothing), &segment(1), &log[..length]);
-            let (db, _): (Db<_>, _) = MemoryWorld::on(disk).open(Options::default()).await.expect("opens");
+            let (db, _) = MemoryWorld::on(disk).open(Options::default()).await.expect("opens");
             let recovered = numbered_prefix(&db, 5).await;
             assert_eq!(recovered, if length == log.len() { 5 } else { 0 });
         }

@@ -12,7 +12,6 @@ use stormglass_node::access::Credential;
 use stormglass_node::node::Node;
 use stormglass_node::world::NodeId;
 use stormglass_runner::run::application::Stage;
-use stormglass_runner::world::NodeWorld;
 
 /// How long a client waits for a response.
 const PATIENCE_MICROS: u64 = 7_000_000;
@@ -29,7 +28,7 @@ impl Endpoints {
     }
 
     /// Runs `work` on one of the nodes that serve. `None` if there is none, if it dies, or if it takes too long.
-    async fn on_node<T, F>(&self, choice: u64, work: impl FnOnce(Arc<Endpoint>, Node<NodeWorld>) -> F) -> Option<T>
+    async fn on_node<T, F>(&self, choice: u64, work: impl FnOnce(Arc<Endpoint>, Node) -> F) -> Option<T>
     where
         T: Send + 'static,
         F: Future<Output = T> + Send + 'static,

@@ -37,7 +37,7 @@ pub(super) type Cost = [f64; COUNTS.len()];
 pub(super) struct Cluster {
     pub(super) simulator: Simulator,
     machines: Vec<SimulatedNode>,
-    pub(super) first_node: Node<NodeWorld>,
+    pub(super) first_node: Node,
     world: ClientWorld,
     pub(super) client: Client,
     operator: Requester,

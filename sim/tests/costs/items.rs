@@ -5,7 +5,6 @@ use std::sync::Arc;
 use cluster::node::Node;
 use serde_json::{Value, json};
 use stormglass_dynamodb::Endpoint;
-use stormglass_runtime::NodeWorld;
 use stormglass_world::{TaskHandle, Tasks, World};
 
 use super::cluster::{Cluster, SECOND_MICROS};
@@ -73,7 +72,7 @@ fn query(values: Value, index: Option<&str>) -> (&'static str, Value) {
 #[derive(Clone)]
 pub(super) struct Items {
     endpoint: Arc<Endpoint>,
-    node: Node<NodeWorld>,
+    node: Node,
 }
 
 impl Items {

@@ -15,7 +15,7 @@ use sim::world::{NodeSettings, NodeWorld, Simulator, run_sealed};
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns which of an expired, a living and a permanent document are still on the disk.
-async fn stored_after_a_minute(node: &Node<NodeWorld>, clock: &impl Clock, conflict: Conflict) -> Vec<&'static str> {
+async fn stored_after_a_minute(node: &Node, clock: &impl Clock, conflict: Conflict) -> Vec<&'static str> {
     let name = format!("{conflict:?}");
     let (mut client, keyspace) =
         (node.requester().in_keyspace(&name), Keyspace { replication: 1, conflict, ..Keyspace::default() });

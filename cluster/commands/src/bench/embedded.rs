@@ -144,7 +144,7 @@ pub(crate) async fn bench(data: &Path, bench: &Bench, json: bool) -> Result<Exit
     Ok(ExitCode::SUCCESS)
 }
 
-async fn run(db: &Db<RealWorld>, load: Arc<Load>, threads: u64, random: &Rng) -> Result<(Tally, Duration), Failed> {
+async fn run(db: &Db, load: Arc<Load>, threads: u64, random: &Rng) -> Result<(Tally, Duration), Failed> {
     let started = Instant::now();
     let tasks: Vec<_> = (0..threads)
         .map(|thread| {
@@ -164,7 +164,7 @@ async fn run(db: &Db<RealWorld>, load: Arc<Load>, threads: u64, random: &Rng) ->
     Ok((total, took))
 }
 
-async fn work(db: &Db<RealWorld>, load: &Load, mut random: Rng) -> Result<Tally, engine::Error> {
+async fn work(db: &Db, load: &Load, mut random: Rng) -> Result<Tally, engine::Error> {
     let mut tally = Tally::new();
     loop {
         let number = load.next.fetch_add(load.batch, Ordering::Relaxed);
@@ -196,7 +196,7 @@ async fn work(db: &Db<RealWorld>, load: &Load, mut random: Rng) -> Result<Tally,
 }
 
 /// Writes a batch, and records it in `notes`, if given, before and after.
-async fn write(db: &Db<RealWorld>, changes: Vec<(u64, Vec<u8>)>, notes: Option<&Notes>) -> Result<(), engine::Error> {
+async fn write(db: &Db, changes: Vec<(u64, Vec<u8>)>, notes: Option<&Notes>) -> Result<(), engine::Error> {
     let noted = notes.map(|notes| (notes, notes.sent(changes.iter().map(|(key, value)| (name_of(*key), &value[..])))));
     let batch = changes.into_iter().fold(db.batch(), |batch, (key, value)| batch.put(key_of(key), value));
     let sequence = db.write(batch).await?;
@@ -207,7 +207,7 @@ async fn write(db: &Db<RealWorld>, changes: Vec<(u64, Vec<u8>)>, notes: Option<&
 }
 
 /// Writes one key.
-async fn put(db: &Db<RealWorld>, load: &Load, key: u64, random: &mut Rng) -> Result<(), engine::Error> {
+async fn put(db: &Db, load: &Load, key: u64, random: &mut Rng) -> Result<(), engine::Error> {
     let value = load.values.draw(random);
     match &load.notes {
         None => db.put(key_of(key), value).await.map(|_sequence| ()),
@@ -216,7 +216,7 @@ async fn put(db: &Db<RealWorld>, load: &Load, key: u64, random: &mut Rng) -> Res
 }
 
 async fn perform(
-    db: &Db<RealWorld>,
+    db: &Db,
     load: &Load,
     operation: Operation,
     random: &mut Rng,
@@ -252,16 +252,11 @@ async fn perform(
 }
 
 /// Whether the first and last keys exist, which is taken to mean that a fill wrote those between.
-async fn is_loaded(db: &Db<RealWorld>, keys: u64) -> Result<bool, engine::Error> {
+async fn is_loaded(db: &Db, keys: u64) -> Result<bool, engine::Error> {
     Ok(db.get(&key_of(0)).await?.is_some() && db.get(&key_of(keys - 1)).await?.is_some())
 }
 
-async fn load(
-    db: &Db<RealWorld>,
-    keys: u64,
-    values: &Values,
-    notes: Option<&Notes>,
-) -> Result<(u64, Duration), engine::Error> {
+async fn load(db: &Db, keys: u64, values: &Values, notes: Option<&Notes>) -> Result<(u64, Duration), engine::Error> {
     let started = Instant::now();
     let mut random = Rng::from_seed(0);
     let mut next = 0;

@@ -19,7 +19,7 @@ use crate::error::Failed;
 use crate::output::print;
 use crate::values::{checked_key, write_value};
 
-async fn open(data: &Path, engine: &EngineArguments, create: bool) -> Result<Embedded<RealWorld>, Failed> {
+async fn open(data: &Path, engine: &EngineArguments, create: bool) -> Result<Embedded, Failed> {
     Ok(Embedded::open(RealWorld::new(), data, engine.options(create)).await?)
 }
 

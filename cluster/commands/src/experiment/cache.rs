@@ -188,10 +188,7 @@ fn measure(
 }
 
 /// Scans everything once, and returns the iterator.
-fn scan(
-    database: &Database,
-    fill_cache: bool,
-) -> Result<engine::blocking::BlockingIter<engine::world::real::RealWorld>, Failed> {
+fn scan(database: &Database, fill_cache: bool) -> Result<engine::blocking::BlockingIter, Failed> {
     let snapshot = database.snapshot();
     let options = IterateOptions { fill_cache, readahead_bytes: 256 * 1024 };
     let mut rows = database.iterate_with(all_keys(), Direction::Forward, &snapshot, options)?;

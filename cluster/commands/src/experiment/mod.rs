@@ -52,7 +52,7 @@ use engine::world::real::{RealWorld, wait};
 use crate::error::Failed;
 
 /// The engine under test.
-type Database = BlockingDb<RealWorld>;
+type Database = BlockingDb;
 
 /// Which experiment.
 #[derive(Debug, Subcommand)]

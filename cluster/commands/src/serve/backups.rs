@@ -8,7 +8,6 @@ use bytes::Bytes;
 use stormglass_node::config::{ServeConfig, parse_duration};
 use stormglass_node::node::Node;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::archive::{Connect, Error, Policy, Status};
 use stormglass_server::members;
 use stormglass_world::any::AnyClusterWorld;
@@ -64,7 +63,7 @@ pub(super) async fn unusable_store(policy: &Policy, node: NodeId) -> Option<Stri
 }
 
 /// Spawns the task, which ends when `stop` changes.
-pub(super) fn spawn(node: &Node<RealClusterWorld>, policy: &Policy, mut stop: watch::Receiver<()>) -> Status {
+pub(super) fn spawn(node: &Node, policy: &Policy, mut stop: watch::Receiver<()>) -> Status {
     let connect: Connect = Arc::new(|_, address| {
         Box::pin(async move {
             let dialled = tokio::time::timeout(TIMEOUT, members::dial(&address)).await;
@@ -73,7 +72,7 @@ pub(super) fn spawn(node: &Node<RealClusterWorld>, policy: &Policy, mut stop: wa
         })
     });
     let status = Status::default();
-    let running = stormglass_server::archive::run(node.erased(), policy.clone(), connect, status.clone());
+    let running = stormglass_server::archive::run(node.clone(), policy.clone(), connect, status.clone());
     tokio::spawn(async move {
         tokio::select! {
             biased;

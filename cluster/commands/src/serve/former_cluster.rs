@@ -8,7 +8,6 @@ use std::time::Duration;
 use stormglass_node::config::ServeConfig;
 use stormglass_node::node::Node;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::{members, status_of};
 use tokio::task::JoinSet;
 
@@ -18,7 +17,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// `cluster add` prevents this state, but the cluster may have grown under an earlier version, or the key may have been removed.
-pub(super) fn warn_if_unpinned(node: &Node<RealClusterWorld>, config: &ServeConfig) {
+pub(super) fn warn_if_unpinned(node: &Node, config: &ServeConfig) {
     let view = node.group().view();
     let own = config.node.node;
     if config.cluster.is_none() && config.initial_members.keys().eq([&own]) && view.status.disks.len() > 1 {
@@ -31,7 +30,7 @@ pub(super) fn warn_if_unpinned(node: &Node<RealClusterWorld>, config: &ServeConf
 }
 
 /// Returns once the node has a cluster, or has been told of one.
-pub(super) async fn search(node: &Node<RealClusterWorld>, own: NodeId, listed: &BTreeMap<NodeId, String>) {
+pub(super) async fn search(node: &Node, own: NodeId, listed: &BTreeMap<NodeId, String>) {
     while node.group().placement().epoch() == 0 {
         let others = listed.iter().filter(|(other, _)| **other != own);
         let mut asked =

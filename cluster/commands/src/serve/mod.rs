@@ -234,7 +234,7 @@ async fn open(
 
 /// Finishes in-flight requests and closes the data. `serving` is polled meanwhile.
 async fn end(
-    node: &Node<RealClusterWorld>,
+    node: &Node,
     world: &RealClusterWorld,
     serving: impl Future<Output = ()>,
     (stop, servers): (watch::Sender<()>, Vec<JoinHandle<()>>),

@@ -15,7 +15,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_node::node::Node;
-use stormglass_node::world::real::RealClusterWorld;
 
 /// Polling interval.
 const LOOK: Duration = Duration::from_secs(1);
@@ -45,7 +44,7 @@ pub(crate) struct Watch {
 
 impl Watch {
     /// Polls until the node stops. The data and the backups may be on different disks, and either may hang.
-    pub(crate) async fn run(&mut self, node: &Node<RealClusterWorld>) {
+    pub(crate) async fn run(&mut self, node: &Node) {
         let probing = async {
             loop {
                 tokio::time::sleep(if node.disk_fault().is_some() { LOOK } else { PROBE_INTERVAL }).await;
@@ -61,7 +60,7 @@ impl Watch {
         tokio::join!(self.keep_looking(node), probing, surveying);
     }
 
-    async fn keep_looking(&mut self, node: &Node<RealClusterWorld>) {
+    async fn keep_looking(&mut self, node: &Node) {
         for looks in (0..LOOKS_A_SAMPLE).cycle() {
             self.look(node);
             if looks == 0 {
@@ -72,7 +71,7 @@ impl Watch {
     }
 
     /// Logs what has changed since the last poll.
-    pub(crate) fn look(&mut self, node: &Node<RealClusterWorld>) {
+    pub(crate) fn look(&mut self, node: &Node) {
         for failure in node.take_read_failures() {
             tracing::error!(
                 "stored rows cannot be read: {failure}; other replicas serve them. Locate the corruption with `stormglass verify`"
@@ -115,7 +114,7 @@ impl Watch {
         }
     }
 
-    fn look_at_filling(&mut self, node: &Node<RealClusterWorld>) {
+    fn look_at_filling(&mut self, node: &Node) {
         match (node.filling(), self.filling) {
             (Some(progress), None) => {
                 tracing::info!("streaming partitions from other replicas: {progress}");

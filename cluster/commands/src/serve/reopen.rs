@@ -16,7 +16,6 @@ use std::time::Duration;
 
 use stormglass_node::node::Node;
 use stormglass_node::outcome::ErrorCode;
-use stormglass_node::world::real::RealClusterWorld;
 use tokio::time::{Instant, sleep};
 
 use super::signals::Signals;
@@ -51,7 +50,7 @@ pub(super) struct Opening {
 
 impl Opening {
     /// Completes once the node has failed and its disk works again.
-    pub(super) async fn until_reopening(self, node: &Node<RealClusterWorld>) {
+    pub(super) async fn until_reopening(self, node: &Node) {
         while !node.needs_reopening() {
             sleep(POLL).await;
         }

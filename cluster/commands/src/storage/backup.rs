@@ -74,7 +74,7 @@ pub(crate) async fn verify(verify: &Verify, json: bool) -> Result<ExitCode, Fail
 }
 
 /// Opens an embedded database's or a node's directory for copying, with compaction disabled.
-async fn open(directory: &Path) -> Result<Db<RealWorld>, Failed> {
+async fn open(directory: &Path) -> Result<Db, Failed> {
     let options = Options { create_if_missing: false, compaction_jobs: 0, ..Options::default() };
     let (db, _) = Db::open(RealWorld::new(), directory, options).await?;
     Ok(db)

@@ -34,7 +34,7 @@ pub(crate) async fn compact_directory(compact: &Maintain, json: bool) -> Result<
 }
 
 /// Closes the database and prints what was flushed and compacted.
-async fn tidied(db: &Db<RealWorld>, json: bool) -> Result<ExitCode, Failed> {
+async fn tidied(db: &Db, json: bool) -> Result<ExitCode, Failed> {
     db.close().await?;
     let statistics = db.statistics();
     let flushed = statistics.flushes;

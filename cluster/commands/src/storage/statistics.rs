@@ -19,7 +19,7 @@ use crate::output::{print, ratio};
 use crate::values::checked_key;
 
 /// Opens an embedded database's or a node's directory read-only, even if another process has it open.
-async fn look(data: &Path, engine: &EngineArguments) -> Result<Db<RealWorld>, Failed> {
+async fn look(data: &Path, engine: &EngineArguments) -> Result<Db, Failed> {
     let (db, _) = Db::open_read_only(RealWorld::new(), data, engine.options(false)).await?;
     Ok(db)
 }
@@ -92,7 +92,7 @@ pub(crate) async fn statistics(wanted: &Statistics, json: bool) -> Result<ExitCo
 }
 
 /// Scans all keys, then reads an evenly spaced sample of fewer than 20,000 with point reads. Returns the key count.
-async fn read_everything(db: &Db<RealWorld>) -> Result<u64, Failed> {
+async fn read_everything(db: &Db) -> Result<u64, Failed> {
     const SAMPLED: u64 = 10_000;
     let mut rows = 0;
     let mut sample = Vec::new();

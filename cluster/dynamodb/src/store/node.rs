@@ -17,8 +17,6 @@ use stormglass_node::metadata::{Command, Request};
 use stormglass_node::node::Node;
 use stormglass_node::outcome::{self, ErrorCode, Level};
 use stormglass_node::tables::index_name;
-use stormglass_node::world::ClusterWorld;
-use stormglass_world::AnyClusterWorld;
 
 use super::{Address, Cut, Effect, Page, Pending, Range, Returned, Store, Stored, Token, Transacted, Write};
 use crate::error::{Error, ErrorKind, Result};
@@ -30,7 +28,7 @@ const POLL: Duration = Duration::from_millis(2);
 
 /// The tables of a cluster, as one request reaches them through the node in this process.
 pub struct NodeStore {
-    node: Node<AnyClusterWorld>,
+    node: Node,
     origin: Origin,
     caller: Caller,
     began: Instant,
@@ -54,9 +52,9 @@ impl NodeStore {
     /// # Errors
     ///
     /// The node does not accept its credential.
-    pub fn new(node: &Node<impl ClusterWorld>, origin: Origin) -> Result<Self> {
+    pub fn new(node: &Node, origin: Origin) -> Result<Self> {
         let caller = node.authenticate_from(&origin, "dynamodb")?;
-        Ok(Self { node: node.erased(), origin, caller, began: node.world().clock().now(), replication: None })
+        Ok(Self { node: node.clone(), origin, caller, began: node.world().clock().now(), replication: None })
     }
 
     fn elapsed(&self) -> Duration {

@@ -95,13 +95,8 @@ pub(super) fn restore_incomplete<'a>(
     })
 }
 
-async fn backup_with_metadata(
-    world: AnyWorld,
-    rows: &Db<AnyWorld>,
-    directory: &Path,
-    backups: &Path,
-) -> Result<Made, Error> {
-    let copy = async |metadata: Option<&Db<AnyWorld>>| {
+async fn backup_with_metadata(world: AnyWorld, rows: &Db, directory: &Path, backups: &Path) -> Result<Made, Error> {
+    let copy = async |metadata: Option<&Db>| {
         let checkpoint = NodeCheckpoint::of(Checkpoint::of(rows).await?, metadata).await?;
         checkpoint.back_up(&world, backups, None, None, |_, _| ()).await
     };
@@ -116,13 +111,13 @@ async fn backup_with_metadata(
 
 /// Checkpoints of a node's rows and metadata, both taken before either is copied.
 pub(crate) struct NodeCheckpoint {
-    rows: Checkpoint<AnyWorld>,
-    metadata: Option<Checkpoint<AnyWorld>>,
+    rows: Checkpoint,
+    metadata: Option<Checkpoint>,
 }
 
 impl NodeCheckpoint {
     /// Checkpoints the metadata after the rows, so that it includes all their keyspaces.
-    pub(crate) async fn of(rows: Checkpoint<AnyWorld>, metadata: Option<&Db<AnyWorld>>) -> Result<Self, Error> {
+    pub(crate) async fn of(rows: Checkpoint, metadata: Option<&Db>) -> Result<Self, Error> {
         let metadata = match metadata {
             Some(db) => Some(Checkpoint::of(db).await?),
             None => None,
@@ -162,7 +157,7 @@ impl NodeCheckpoint {
 }
 
 /// Opens a directory for copying, with compaction disabled.
-async fn open(world: AnyWorld, directory: &Path) -> Result<Db<AnyWorld>, Error> {
+async fn open(world: AnyWorld, directory: &Path) -> Result<Db, Error> {
     let options = Options { create_if_missing: false, compaction_jobs: 0, ..Options::default() };
     Ok(Db::open(world, directory, options).await?.0)
 }

@@ -18,7 +18,7 @@ use arc_swap::ArcSwap;
 use bytes::Bytes;
 use engine::Db;
 use stormglass_group::Group;
-use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Tasks, World};
+use stormglass_world::{AnyClusterWorld, Clock, Tasks, World};
 
 pub(crate) use self::epochs::{FollowUp, FollowUpRunner, Operation, Outcome};
 pub(crate) use self::feed_ends::{End, FeedEnds};
@@ -111,7 +111,7 @@ impl NodeContext {
     }
 
     /// The storage engine that holds this node's rows.
-    pub(crate) fn db(&self) -> Db<AnyWorld> {
+    pub(crate) fn db(&self) -> Db {
         self.coordinator().replica().db().clone()
     }
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::PoisonError;
 
 use engine::Db;
-use stormglass_world::{AnyClusterWorld, AnyWorld, World, probe};
+use stormglass_world::{AnyClusterWorld, World, probe};
 
 use super::Coordinator;
 use crate::replica::{store_system_record, system_key};
@@ -16,7 +16,7 @@ const NAME: &[u8] = b"series";
 const RESERVED: u64 = 4;
 
 /// The series of a new process. They are random if the disk has no record or cannot store one, because the node must still coordinate.
-pub(crate) async fn reserve_series(world: &AnyClusterWorld, db: &Db<AnyWorld>) -> Range<u64> {
+pub(crate) async fn reserve_series(world: &AnyClusterWorld, db: &Db) -> Range<u64> {
     let random = world.rng("series of stamps").next_u64() >> 32;
     let record = db.get(&system_key(NAME)).await.ok().flatten();
     let first = record.and_then(|record| record.value[..].try_into().ok()).map_or(random, u64::from_be_bytes);
@@ -26,7 +26,7 @@ pub(crate) async fn reserve_series(world: &AnyClusterWorld, db: &Db<AnyWorld>) -
 }
 
 /// Makes the next series random, because the original of a copy may have used those that follow its record.
-pub(crate) async fn forget_series(db: &Db<AnyWorld>) {
+pub(crate) async fn forget_series(db: &Db) {
     let _ = store_system_record(db, NAME, b"").await;
 }
 

@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::QuarantinedBlock;
-use stormglass_world::{AnyWorld, Clock, Limit, Rng, Tasks, World};
+use stormglass_world::{Clock, Limit, Rng, Tasks, World};
 
 use crate::context::NodeContext;
 use crate::flow::Refusal;
@@ -196,8 +196,8 @@ impl Status for Maintenance {
 }
 
 struct SpaceReclaimer {
-    reclaimer: engine::Reclaimer<AnyWorld>,
-    db: engine::Db<AnyWorld>,
+    reclaimer: engine::Reclaimer,
+    db: engine::Db,
 }
 
 impl Worker for SpaceReclaimer {

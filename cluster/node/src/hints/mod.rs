@@ -23,7 +23,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 use engine::{Batch, Db, ScanLimits};
 use prost::Message;
-use stormglass_world::{AnyWorld, Limit, probe};
+use stormglass_world::{Limit, probe};
 use tokio::sync::Notify;
 
 pub(crate) use self::handoff::{HintReplay, HintWriter};
@@ -156,7 +156,7 @@ impl Hints {
     }
 
     /// Rebuilds the accounting from the stored hints at startup. After a failure, the next call continues where this one stopped.
-    pub(crate) async fn load(&self, db: &Db<AnyWorld>) -> Result<(), engine::Error> {
+    pub(crate) async fn load(&self, db: &Db) -> Result<(), engine::Error> {
         let mut from = self.lock().loaded_until.clone().unwrap_or_else(|| system_key(NAME));
         let until = Bound::Excluded(system_key(b"hint0"));
         loop {
@@ -176,7 +176,7 @@ impl Hints {
     }
 
     /// Writes the buffered hints.
-    pub(crate) async fn store(&self, db: &Db<AnyWorld>) -> Result<(), engine::Error> {
+    pub(crate) async fn store(&self, db: &Db) -> Result<(), engine::Error> {
         let (waiting, first) = {
             let mut queues = self.lock();
             queues.waiting_bytes = 0;
@@ -204,7 +204,7 @@ impl Hints {
     }
 
     /// Reads the oldest hints for a node, up to `bytes`.
-    pub(crate) async fn page(&self, db: &Db<AnyWorld>, node: NodeId, bytes: usize) -> Result<Page, engine::Error> {
+    pub(crate) async fn page(&self, db: &Db, node: NodeId, bytes: usize) -> Result<Page, engine::Error> {
         let keys = (Bound::Included(name(node, 0)), Bound::Excluded(name(node, u64::MAX)));
         let found = db.scan(keys, ScanLimits { entries: usize::MAX, bytes }, &db.snapshot()).await?;
         let mut page = Page { hints: Vec::new(), last: 0, bytes: 0 };
@@ -232,7 +232,7 @@ impl Hints {
     }
 
     /// Deletes a page of hints that were delivered or are no longer needed.
-    pub(crate) async fn forget(&self, db: &Db<AnyWorld>, node: NodeId, page: &Page) -> Result<(), engine::Error> {
+    pub(crate) async fn forget(&self, db: &Db, node: NodeId, page: &Page) -> Result<(), engine::Error> {
         db.write(Batch::new().delete_range(name(node, 0), Some(&name(node, page.last + 1)))).await?;
         let mut queues = self.lock();
         let queue = queues.of.entry(node).or_default();

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use super::Node;
 use crate::access::{Caller, Credential, Need, Origin, Policy, Security, SecurityHooks};
 use crate::outcome::Error;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
-impl<W: ClusterWorld> Node<W> {
+impl Node {
     /// Denies every request that no grant allows. Call it once, before [`Node::serve`].
     pub fn secure(&self, policy: Policy, hooks: Arc<dyn SecurityHooks>) {
         let is_first = self.context().access.security.set(Security { policy, hooks }).is_ok();

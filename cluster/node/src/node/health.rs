@@ -17,9 +17,8 @@ use stormglass_world::{AnyWorld, DiskError, DiskErrorKind};
 use super::{Node, Parts};
 use crate::metadata::FOLDER;
 use crate::vitals::Vitals;
-use crate::world::ClusterWorld;
 
-impl<W: ClusterWorld> Node<W> {
+impl Node {
     /// The figures for monitoring. The node probes the other replicas, and waits up to `timeout` for them.
     pub async fn vitals(&self, timeout: Duration) -> Vitals {
         self.parts.vitals(timeout).await

@@ -19,7 +19,7 @@ use crate::transfer::Progress;
 use crate::versioning::{ReadRow, Row};
 use crate::world::{ClusterWorld, Network, NodeId};
 
-impl<W: ClusterWorld> Node<W> {
+impl Node {
     /// The result of the engine's recovery at startup.
     pub fn recovery(&self) -> &Recovery {
         &self.parts.recovery
@@ -54,7 +54,7 @@ impl<W: ClusterWorld> Node<W> {
 
     /// The engine that holds its rows, for a simulator's checks.
     #[doc(hidden)]
-    pub fn engine(&self) -> engine::Db<stormglass_world::AnyWorld> {
+    pub fn engine(&self) -> engine::Db {
         self.context().db()
     }
 

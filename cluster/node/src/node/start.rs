@@ -170,7 +170,7 @@ impl Parts {
 
 /// The engine of the rows.
 struct Opened {
-    db: Db<AnyWorld>,
+    db: Db,
     recovery: Recovery,
     has_copied_log: bool,
 }
@@ -183,7 +183,7 @@ async fn open_engine(world: &AnyClusterWorld, config: &NodeConfig) -> Result<Ope
 
 async fn recover(
     world: &AnyClusterWorld,
-    db: &Db<AnyWorld>,
+    db: &Db,
     config: &NodeConfig,
     epochs: Epochs,
 ) -> Result<Recovered, StartError> {

@@ -5,7 +5,7 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 use engine::{Batch, Db, Direction, IterateOptions, Sequence};
-use stormglass_world::{AnyWorld, invariant, probe};
+use stormglass_world::{invariant, probe};
 use tokio::sync::{Mutex, MutexGuard};
 
 use super::inventory::KEYSPACES_END;
@@ -29,7 +29,7 @@ pub(crate) struct StoredBound {
 
 impl StoredBound {
     /// An unreadable record leaves the bound unknown.
-    pub(crate) async fn load(db: &Db<AnyWorld>) -> Self {
+    pub(crate) async fn load(db: &Db) -> Self {
         let record = db.get(&system_key(NAME)).await.ok().flatten();
         let ceiling = record.and_then(|record| record.value[..].try_into().ok()).map(u64::from_be_bytes);
         Self { bound: StampBound::new(ceiling), storing: Mutex::default() }

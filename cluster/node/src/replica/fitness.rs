@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use engine::{Db, Error};
-use stormglass_world::{AnyWorld, DiskErrorKind};
+use stormglass_world::DiskErrorKind;
 
 use super::Replica;
 use crate::flow::Refusal;
@@ -14,7 +14,7 @@ use crate::flow::Refusal;
 pub(crate) const HUNG_AFTER: Duration = Duration::from_secs(5);
 
 /// Describes the engine's disk if it hangs or has failed its last probe. A full disk is reported elsewhere.
-pub(crate) fn disk_fault(db: &Db<AnyWorld>) -> Option<String> {
+pub(crate) fn disk_fault(db: &Db) -> Option<String> {
     let stalled = db.stalled_for();
     if stalled >= HUNG_AFTER {
         return Some(format!("the disk is hung: a write has been waiting for {} s", stalled.as_secs()));

@@ -5,7 +5,6 @@
 
 use bytes::Bytes;
 use engine::{Batch, Db, Entry, Expected};
-use stormglass_world::AnyWorld;
 
 use super::system_key;
 use crate::ring::PartitionId;
@@ -18,12 +17,12 @@ fn count(stored: Option<Entry>) -> u64 {
     stored.and_then(|entry| entry.value.first_chunk().copied()).map_or(0, u64::from_be_bytes)
 }
 
-pub(crate) async fn read(db: &Db<AnyWorld>, partition: PartitionId) -> Result<u64, engine::Error> {
+pub(crate) async fn read(db: &Db, partition: PartitionId) -> Result<u64, engine::Error> {
     db.get(&key(partition)).await.map(count)
 }
 
 /// Adds the increment to the batch that deletes or replaces the rows.
-pub(crate) async fn advance(db: &Db<AnyWorld>, partition: PartitionId, batch: Batch) -> Result<Batch, engine::Error> {
+pub(crate) async fn advance(db: &Db, partition: PartitionId, batch: Batch) -> Result<Batch, engine::Error> {
     let key = key(partition);
     let stored = db.get(&key).await?;
     let expected = stored.as_ref().map_or(Expected::Absent, |entry| Expected::At(entry.sequence));

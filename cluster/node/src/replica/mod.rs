@@ -48,7 +48,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use engine::{Batch, Db, Entry, Expected, Sequence};
-use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, WallTime, World, probe};
+use stormglass_world::{AnyClusterWorld, Clock, WallTime, World, probe};
 
 use crate::data_model::{DataModel, KeyValue};
 use crate::flow::replica_admission::Load;
@@ -147,7 +147,7 @@ impl Deref for Replica {
 #[derive(Clone)]
 pub(crate) struct Parts {
     world: AnyClusterWorld,
-    db: Db<AnyWorld>,
+    db: Db,
     node: NodeId,
     /// The disk id.
     disk: Arc<AtomicU64>,
@@ -181,7 +181,7 @@ pub(crate) struct Parts {
 impl Replica {
     pub(crate) fn new(
         world: AnyClusterWorld,
-        db: Db<AnyWorld>,
+        db: Db,
         (node, disk): (NodeId, u64),
         placement: Arc<Placement>,
         Recovered { epochs, watermarks, time, stamps }: Recovered,
@@ -259,7 +259,7 @@ impl Replica {
         &self.watermarks
     }
 
-    pub(crate) fn db(&self) -> &Db<AnyWorld> {
+    pub(crate) fn db(&self) -> &Db {
         &self.db
     }
 

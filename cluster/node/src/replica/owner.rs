@@ -6,7 +6,6 @@
 
 use bytes::Bytes;
 use engine::{Batch, Db};
-use stormglass_world::{AnyWorld, World};
 
 use super::{SYSTEM_KEYSPACE, engine_key};
 use crate::ring::PartitionId;
@@ -21,12 +20,12 @@ pub(crate) fn system_key(name: &[u8]) -> Bytes {
 
 /// Writes and syncs a system record, whatever the durability setting. On a full disk it uses the reserve, so it is for the small and rare
 /// records without which the node could not serve reads or free space.
-pub(crate) async fn store_system_record(db: &Db<impl World>, name: &[u8], value: &[u8]) -> Result<(), engine::Error> {
+pub(crate) async fn store_system_record(db: &Db, name: &[u8], value: &[u8]) -> Result<(), engine::Error> {
     db.write_using_reserve(Batch::new().put(system_key(name), value)).await?;
     db.sync().await
 }
 
 /// Whether the data is that of a node whose cluster has a metadata group.
-pub(crate) async fn is_of_group(db: &Db<AnyWorld>) -> Result<bool, engine::Error> {
+pub(crate) async fn is_of_group(db: &Db) -> Result<bool, engine::Error> {
     Ok(db.get(&system_key(b"owner")).await?.is_some_and(|owner| owner.value.ends_with(OF_GROUP.as_bytes())))
 }

@@ -11,7 +11,6 @@ use std::ops::Bound;
 use bytes::Bytes;
 use engine::world::World;
 use engine::{Direction, Iter, ScanLimits, ScanPage, Snapshot};
-use stormglass_world::AnyWorld;
 
 use super::keys::PREFIX_BYTES;
 use super::scan_gaps::Gap;
@@ -107,7 +106,7 @@ impl Replica {
     }
 }
 
-type Rows = Box<Iter<AnyWorld>>;
+type Rows = Box<Iter>;
 
 /// Fills a page from the partitions of a range.
 struct PartitionMerge<'a> {

@@ -18,7 +18,7 @@ pub(super) async fn replica(folder: &Path) -> Replica {
     let network = TcpNetwork::client_guarded(ClientId(1), BTreeMap::new(), settings, None);
     let world = AnyClusterWorld::new(RealClusterWorld::new(real, network));
     let offset = Duration::from_secs(1);
-    let (db, _) = Db::open(AnyWorld::new(world.clone()), folder, engine::Options::default()).await.unwrap();
+    let (db, _) = Db::open(world.clone(), folder, engine::Options::default()).await.unwrap();
     let placement = Arc::new(Placement::new(1, &[NodeId(1)], 1, 1).unwrap());
     let time = NodeTime::load(&world, &db, offset).await;
     let stamps = StoredBound::load(&db).await;

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use engine::Db;
-use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Instant, WallTime, World};
+use stormglass_world::{AnyClusterWorld, Clock, Instant, WallTime, World};
 
 use super::system_key;
 use crate::versioning::{GuardedClock, HOLD, Readings};
@@ -19,7 +19,7 @@ pub(crate) struct NodeTime(Mutex<GuardedClock>);
 
 impl NodeTime {
     /// Starts at the wall clock if there is no readable record.
-    pub(crate) async fn load(world: &AnyClusterWorld, db: &Db<AnyWorld>, max_clock_offset: Duration) -> Self {
+    pub(crate) async fn load(world: &AnyClusterWorld, db: &Db, max_clock_offset: Duration) -> Self {
         let stored = db.get(&system_key(NAME)).await.ok().flatten();
         let reached = stored.and_then(|stored| stored.value[..].try_into().ok()).map_or(0, u64::from_be_bytes);
         let is_hasty = world.buggify().fires_one_in(2, "a clock jump is believed after a few seconds");
@@ -28,7 +28,7 @@ impl NodeTime {
         Self(Mutex::new(GuardedClock::new(clock.now(), clock.wall(), WallTime { micros: reached }, limits)))
     }
 
-    pub(crate) async fn store(&self, db: &Db<AnyWorld>, clock: &impl Clock) -> Result<(), engine::Error> {
+    pub(crate) async fn store(&self, db: &Db, clock: &impl Clock) -> Result<(), engine::Error> {
         db.put(system_key(NAME), self.read(clock).guarded.micros.to_be_bytes().to_vec()).await.map(drop)
     }
 

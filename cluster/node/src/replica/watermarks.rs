@@ -21,7 +21,7 @@ use bytes::Bytes;
 use engine::{Batch, Db, ScanLimits};
 use serde::{Deserialize, Serialize};
 use stormglass_model::gc_clock::GcClock;
-use stormglass_world::{AnyWorld, Instant, WallTime, World, probe};
+use stormglass_world::{Instant, WallTime, probe};
 
 use super::system_key;
 use crate::flow::Refusal;
@@ -119,7 +119,7 @@ pub(crate) enum LoadError {
 
 impl GcWatermarks {
     /// Loads the persisted watermarks.
-    pub(crate) async fn load(db: &Db<impl World>, now: Instant) -> Result<Self, LoadError> {
+    pub(crate) async fn load(db: &Db, now: Instant) -> Result<Self, LoadError> {
         let records = (Bound::Included(system_key(NAME)), Bound::Excluded(system_key(BEHIND)));
         let limits = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
         let watermarks = Self::default();
@@ -153,12 +153,7 @@ impl GcWatermarks {
     }
 
     /// Stores how long this node has waited. Without tombstones that wait or cells that expire, an idle node writes nothing.
-    pub(crate) async fn store_waits(
-        &self,
-        db: &Db<AnyWorld>,
-        now: Instant,
-        has_cells: bool,
-    ) -> Result<(), engine::Error> {
+    pub(crate) async fn store_waits(&self, db: &Db, now: Instant, has_cells: bool) -> Result<(), engine::Error> {
         let waits = self.waits(now);
         if has_cells || !waits.watermarks.is_empty() {
             db.put(system_key(WAITS), serde_json::to_vec(&waits).expect("wait times serialize to JSON")).await?;
@@ -221,7 +216,7 @@ impl GcWatermarks {
     /// Raises a partition's floor, persisting it first.
     pub(crate) async fn raise(
         &self,
-        db: &Db<AnyWorld>,
+        db: &Db,
         of: (u32, PartitionId),
         (promised, closed): (u64, u64),
         now: Instant,

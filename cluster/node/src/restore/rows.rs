@@ -29,12 +29,12 @@ const BATCH_BYTES: usize = 4 << 20;
 
 /// The rows of one node of the backup.
 pub(super) struct Replica {
-    db: Db<AnyWorld>,
+    db: Db,
     watermarks: GcWatermarks,
 }
 
 impl Replica {
-    pub(super) async fn new(world: &AnyWorld, db: Db<AnyWorld>) -> Result<Self, RestoreError> {
+    pub(super) async fn new(world: &AnyWorld, db: Db) -> Result<Self, RestoreError> {
         let watermarks = GcWatermarks::load(&db, world.clock().now()).await;
         Ok(Self { watermarks: watermarks.map_err(|error| RestoreError::Unusable(error.to_string()))?, db })
     }
@@ -56,7 +56,7 @@ pub(super) fn all_cells() -> Selection {
 }
 
 struct Cursor<'a> {
-    db: &'a Db<AnyWorld>,
+    db: &'a Db,
     watermark: u64,
     page: VecDeque<(Bytes, Bytes)>,
     next: Option<Bytes>,

@@ -190,7 +190,7 @@ impl Source {
         Ok(replicas)
     }
 
-    async fn open(&self, world: &AnyWorld, folder: &Path, copy: &Path) -> Result<Db<AnyWorld>, Error> {
+    async fn open(&self, world: &AnyWorld, folder: &Path, copy: &Path) -> Result<Db, Error> {
         engine::backup::restore(world.disk(), folder, Some(self.number), copy).await?;
         let options = engine::Options {
             memory_bytes: MEMORY_BYTES,
@@ -203,7 +203,7 @@ impl Source {
 }
 
 /// The applied index and state of a metadata store (`group/src/store.rs`); `None` if it is empty or was in the middle of a large write.
-async fn applied_state(db: &Db<AnyWorld>) -> Result<Option<(u64, Metadata)>, RestoreError> {
+async fn applied_state(db: &Db) -> Result<Option<(u64, Metadata)>, RestoreError> {
     const STATE: &[u8] = b"state/";
     let applied = db.get(b"applied").await?.and_then(|entry| entry.value.first_chunk::<8>().copied());
     let Some(applied) = applied.map(u64::from_be_bytes).filter(|applied| *applied > 0) else { return Ok(None) };

@@ -11,7 +11,7 @@
 use std::path::Path;
 
 use engine::Db;
-use stormglass_world::{AnyWorld, Disk, FileBirth};
+use stormglass_world::{Disk, FileBirth};
 
 use crate::replica::{store_system_record, system_key};
 
@@ -32,7 +32,7 @@ pub(crate) async fn has_copied_log(disk: &impl Disk, data: &Path) -> bool {
 }
 
 /// Whether the files are not those that were last accepted. Files without a record are accepted now.
-pub(crate) async fn is_copy(disk: &impl Disk, db: &Db<AnyWorld>, data: &Path, has_copied_log: bool) -> bool {
+pub(crate) async fn is_copy(disk: &impl Disk, db: &Db, data: &Path, has_copied_log: bool) -> bool {
     if has_copied_log {
         // The next start must know too, and would find the log modified.
         let _ = store_system_record(db, NAME, b"copy").await;
@@ -50,7 +50,7 @@ pub(crate) async fn is_copy(disk: &impl Disk, db: &Db<AnyWorld>, data: &Path, ha
 }
 
 /// Records these files as the node's own. If that fails, the next start examines them again.
-pub(crate) async fn accept(disk: &impl Disk, db: &Db<AnyWorld>, data: &Path) {
+pub(crate) async fn accept(disk: &impl Disk, db: &Db, data: &Path) {
     if let Some(FileBirth { id, .. }) = birth(disk, &data.join(LOCK_FILE)).await {
         let _ = store_system_record(db, NAME, &id.to_be_bytes()).await;
     }

@@ -12,7 +12,6 @@
 use std::path::Path;
 
 use engine::{Batch, Db, Expected, ScanLimits};
-use stormglass_world::{AnyWorld, World};
 
 use super::StartError;
 use crate::config::NodeConfig;
@@ -30,7 +29,7 @@ pub(crate) enum Before {
 }
 
 /// Records the owner in a new directory. Rejects a directory of another owner: another node or a different partition count.
-pub(crate) async fn claim(db: &Db<impl World>, directory: &Path, owner: &str) -> Result<(), StartError> {
+pub(crate) async fn claim(db: &Db, directory: &Path, owner: &str) -> Result<(), StartError> {
     let key = system_key(b"owner");
     match db.get(&key).await? {
         None => {
@@ -47,11 +46,7 @@ pub(crate) async fn claim(db: &Db<impl World>, directory: &Path, owner: &str) ->
 }
 
 /// Like `claim`, for a node whose configuration lists the members.
-pub(crate) async fn claim_by_file(
-    db: &Db<AnyWorld>,
-    config: &NodeConfig,
-    placement: &Placement,
-) -> Result<Before, StartError> {
+pub(crate) async fn claim_by_file(db: &Db, config: &NodeConfig, placement: &Placement) -> Result<Before, StartError> {
     let found = db.get(&system_key(b"owner")).await?;
     if found.is_none_or(|found| found.value != of_fixed_members(config).as_bytes()) {
         return claim(db, &config.data, &of_group(config.node)).await.map(|()| Before::OfGroup);
@@ -72,7 +67,7 @@ pub(crate) async fn claim_by_file(
 /// Rejects the metadata of another cluster than the one that the configuration names, or its successor. 0 stands for none. An id that
 /// this directory has once matched stays valid, so that later restores and recoveries do not stop the node at its next start.
 pub(crate) async fn check_pinned(
-    db: &Db<AnyWorld>,
+    db: &Db,
     config: &NodeConfig,
     pinned: u64,
     (cluster, follows): (u64, u64),
@@ -104,7 +99,7 @@ pub(crate) async fn check_pinned(
 }
 
 /// Records that a metadata group now manages this directory's placement.
-pub(crate) async fn join_group(db: &Db<AnyWorld>, node: NodeId) -> Result<(), StartError> {
+pub(crate) async fn join_group(db: &Db, node: NodeId) -> Result<(), StartError> {
     Ok(store_system_record(db, b"owner", of_group(node).as_bytes()).await?)
 }
 
@@ -117,11 +112,7 @@ pub(crate) fn of_group(node: NodeId) -> String {
 }
 
 /// Finds a partition that has local rows but that the configuration assigns to other nodes.
-async fn misplaced(
-    db: &Db<impl World>,
-    config: &NodeConfig,
-    placement: &Placement,
-) -> Result<Option<PartitionId>, engine::Error> {
+async fn misplaced(db: &Db, config: &NodeConfig, placement: &Placement) -> Result<Option<PartitionId>, engine::Error> {
     let snapshot = db.snapshot();
     for partition in placement.all().filter(|partition| !placement.replicas(*partition).contains(&config.node)) {
         let keys = keys_of(DATA_KEYSPACE, partition, &[], &[]);

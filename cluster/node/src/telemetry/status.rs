@@ -2,7 +2,6 @@
 //! them.
 
 use engine::{Db, Durability};
-use stormglass_world::AnyWorld;
 
 use crate::config::NodeConfig;
 use crate::metrics::Metrics;
@@ -18,7 +17,7 @@ pub(crate) fn data_bytes(engine: &engine::Statistics) -> u64 {
 pub(crate) fn facts(
     config: &NodeConfig,
     placement: &Placement,
-    db: &Db<AnyWorld>,
+    db: &Db,
     disk_fault: Option<String>,
     metrics: &Metrics,
 ) -> Vec<Fact> {

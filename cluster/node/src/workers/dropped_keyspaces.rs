@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use engine::{Batch, Db, ScanLimits};
 use stormglass_group::Group;
-use stormglass_world::{AnyWorld, probe};
+use stormglass_world::probe;
 
 use super::{Next, Worker, report_failure};
 use crate::context::NodeContext;
@@ -56,7 +56,7 @@ impl Worker for DroppedKeyspaces {
     }
 }
 
-async fn forget(db: &Db<AnyWorld>, keyspace: u32) -> Result<(), engine::Error> {
+async fn forget(db: &Db, keyspace: u32) -> Result<(), engine::Error> {
     let first = |keyspace| engine_key(keyspace, PartitionId(0), &[]);
     let from = first(keyspace);
     let until = first(keyspace + 1);

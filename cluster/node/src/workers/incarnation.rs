@@ -6,7 +6,6 @@
 
 use engine::Db;
 use serde::{Deserialize, Serialize};
-use stormglass_world::AnyWorld;
 
 use crate::replica::{store_system_record, system_key};
 
@@ -39,11 +38,11 @@ impl Incarnation {
     }
 
     /// Also returns `None` if the record is unreadable. The fallback, the count of openings, is never too low.
-    pub(super) async fn load(db: &Db<AnyWorld>) -> Option<Self> {
+    pub(super) async fn load(db: &Db) -> Option<Self> {
         serde_json::from_slice(&db.get(&system_key(NAME)).await.ok()??.value).ok()
     }
 
-    pub(super) async fn store(&self, db: &Db<AnyWorld>) -> Result<(), engine::Error> {
+    pub(super) async fn store(&self, db: &Db) -> Result<(), engine::Error> {
         store_system_record(db, NAME, &serde_json::to_vec(self).expect("an incarnation serializes to JSON")).await
     }
 }

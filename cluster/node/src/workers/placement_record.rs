@@ -12,7 +12,7 @@ use std::time::Duration;
 use engine::{Batch, Db};
 use serde::{Deserialize, Serialize};
 use stormglass_group::Group;
-use stormglass_world::{AnyWorld, probe};
+use stormglass_world::probe;
 
 use super::release::Release;
 use super::{Next, Worker, report_failure, streaming};
@@ -46,7 +46,7 @@ struct Record {
 }
 
 /// Loads the stored placement; `None` if the disk has never served.
-pub(crate) async fn load(db: &Db<AnyWorld>) -> Result<Option<Placement>, StartError> {
+pub(crate) async fn load(db: &Db) -> Result<Option<Placement>, StartError> {
     let Some(found) = db.get(&system_key(NAME)).await? else { return Ok(None) };
     let unreadable = |reason: String| StartError::PlacementRecord { reason };
     let Record { cluster, plan, owners, moving, new_disks, zones, handover } =
@@ -55,13 +55,13 @@ pub(crate) async fn load(db: &Db<AnyWorld>) -> Result<Option<Placement>, StartEr
 }
 
 /// Deletes the stored placement and rebuild progress from restored data, because their epoch numbers may be reused.
-pub(crate) async fn forget(db: &Db<AnyWorld>) -> Result<(), engine::Error> {
+pub(crate) async fn forget(db: &Db) -> Result<(), engine::Error> {
     probe("placement: the stored record is deleted");
     db.write(streaming::forget(Batch::new()).delete(system_key(NAME))).await?;
     db.sync().await
 }
 
-async fn keep(db: &Db<AnyWorld>, placement: &Placement) -> Result<(), engine::Error> {
+async fn keep(db: &Db, placement: &Placement) -> Result<(), engine::Error> {
     let (epoch, replication, partitions) = (placement.epoch(), placement.replication(), placement.partitions());
     let plan = Plan { epoch, replication, partitions, nodes: placement.members().to_vec() };
     let Arrangement { owners, moving, new_disks, zones, handover } = placement.arrangement();

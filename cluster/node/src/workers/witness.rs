@@ -16,7 +16,7 @@ use futures_util::future::join_all;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_group::Group;
-use stormglass_world::{AnyWorld, Clock, Tasks, World, probe};
+use stormglass_world::{Clock, Tasks, World, probe};
 
 use super::{Next, Worker};
 use crate::api::ExchangeMarks;
@@ -46,7 +46,7 @@ const LAST_EXCHANGE_TIMEOUT: Duration = Duration::from_millis(250);
 const LAST_STORE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Also `None` if the record is unreadable: that only loses evidence.
-async fn load<T: DeserializeOwned>(db: &Db<AnyWorld>, name: &[u8]) -> Option<T> {
+async fn load<T: DeserializeOwned>(db: &Db, name: &[u8]) -> Option<T> {
     serde_json::from_slice(&db.get(&system_key(name)).await.ok()??.value).ok()
 }
 

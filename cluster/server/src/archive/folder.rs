@@ -5,7 +5,6 @@
 use stormglass_node::backup::Manifest;
 use stormglass_node::node::Node;
 use stormglass_world::World;
-use stormglass_world::any::AnyClusterWorld;
 
 use super::error::Error;
 
@@ -36,7 +35,7 @@ impl State {
 }
 
 /// Oldest first.
-pub(crate) async fn list(node: &Node<AnyClusterWorld>, cluster: u64) -> Result<Vec<LocalBackup>, Error> {
+pub(crate) async fn list(node: &Node, cluster: u64) -> Result<Vec<LocalBackup>, Error> {
     let folder = node.backups().own_backups();
     let mut backups = Vec::new();
     for listed in node.backups().list().await? {
@@ -56,12 +55,7 @@ pub(crate) async fn list(node: &Node<AnyClusterWorld>, cluster: u64) -> Result<V
 }
 
 /// Removes the expired backups, except those that are spared for an upload, and the last that is not degraded.
-pub(crate) async fn prune(
-    node: &Node<AnyClusterWorld>,
-    backups: &[LocalBackup],
-    keep: usize,
-    spared: &[u32],
-) -> Result<(), Error> {
+pub(crate) async fn prune(node: &Node, backups: &[LocalBackup], keep: usize, spared: &[u32]) -> Result<(), Error> {
     let states: Vec<_> = backups.iter().map(|backup| (backup.manifest.number, backup.state)).collect();
     let sound =
         last_sound(backups.iter().map(|backup| (backup.manifest.number, backup.state, backup.manifest.is_degraded())));

@@ -29,11 +29,7 @@ const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(120);
 /// Makes the world of a client of the member at an address, or says why it cannot.
 pub type Connect = Arc<dyn Fn(NodeId, String) -> BoxFuture<'static, Result<AnyClusterWorld, String>> + Send + Sync>;
 
-pub(crate) async fn back_up_if_due(
-    node: &Node<AnyClusterWorld>,
-    connect: &Connect,
-    interval: Duration,
-) -> Result<(), Error> {
+pub(crate) async fn back_up_if_due(node: &Node, connect: &Connect, interval: Duration) -> Result<(), Error> {
     if !node.is_leader() {
         return Ok(());
     }
@@ -80,7 +76,7 @@ pub(crate) async fn back_up_if_due(
 
 /// Completes if the backup should be abandoned before its copy. Two backups that begin together can replace each other's checkpoints
 /// for ever.
-async fn give_way(node: &Node<AnyClusterWorld>, is_copying: &AtomicBool) -> Result<(), Error> {
+async fn give_way(node: &Node, is_copying: &AtomicBool) -> Result<(), Error> {
     let clock = node.world().clock();
     let deadline = clock.now() + CHECKPOINT_TIMEOUT;
     while !is_copying.load(Ordering::Relaxed) {

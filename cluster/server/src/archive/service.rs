@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use futures_util::future::{Either, join, select};
 use stormglass_node::node::Node;
-use stormglass_world::any::{AnyClusterWorld, BoxFuture};
+use stormglass_world::any::BoxFuture;
 use stormglass_world::failed_jobs::FailedJobs;
 use stormglass_world::{Clock, NodeId, World};
 
@@ -58,7 +58,7 @@ impl Policy {
 }
 
 /// Runs until it is dropped, which is safe at any time.
-pub fn run(node: Node<AnyClusterWorld>, policy: Policy, connect: Connect, status: Status) -> BoxFuture<'static, ()> {
+pub fn run(node: Node, policy: Policy, connect: Connect, status: Status) -> BoxFuture<'static, ()> {
     assert!(policy.keep.is_none_or(|keep| keep >= 2), "the configuration is validated");
     status.lock().interval = policy.interval;
     status.lock().stored_micros = policy.store.as_ref().map(|_| node.world().clock().wall().micros);
@@ -69,7 +69,7 @@ pub fn run(node: Node<AnyClusterWorld>, policy: Policy, connect: Connect, status
 }
 
 struct Service {
-    node: Node<AnyClusterWorld>,
+    node: Node,
     policy: Policy,
     status: Status,
     failed_jobs: FailedJobs,

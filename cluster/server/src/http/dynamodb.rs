@@ -22,7 +22,6 @@ use engine::world::{Clock, World};
 use stormglass_dynamodb::{BODY_BYTES_MAX, Endpoint, Error, ErrorKind};
 use stormglass_node::access::{AuditEvent, Credential, Origin};
 use stormglass_node::node::Node;
-use stormglass_node::world::ClusterWorld;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout};
 
@@ -68,13 +67,8 @@ struct Served {
 /// # Panics
 ///
 /// The listener is secured, and there are no `keys`.
-pub async fn serve_dynamodb<W: ClusterWorld>(
-    listener: Listener,
-    node: Node<W>,
-    keys: Option<AccessKeys>,
-    stop: impl Future<Output = ()>,
-) {
-    let database = Arc::new(Database { node: node.erased(), endpoint: Endpoint::default() });
+pub async fn serve_dynamodb(listener: Listener, node: Node, keys: Option<AccessKeys>, stop: impl Future<Output = ()>) {
+    let database = Arc::new(Database { node: node.clone(), endpoint: Endpoint::default() });
     let bodies_bytes = bodies_bytes_max(node.request_memory_bytes());
     tokio::select! {
         biased;

@@ -45,11 +45,11 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use axum::Router;
 use axum::http::{StatusCode, Uri};
 use axum::middleware::from_fn_with_state;
+use engine::world::real::RealClock;
 use engine::world::{Clock, Rng, World};
 use stormglass_node::node::Node;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, watch};
 
@@ -75,11 +75,11 @@ fn bodies_bytes_max(request_memory_bytes: usize) -> usize {
 
 /// State shared by all handlers.
 struct Served {
-    node: Node<RealClusterWorld>,
+    node: Node,
     security: Option<Arc<NodeSecurity>>,
     /// The body memory budget, one permit per byte.
     bodies: Arc<Semaphore>,
-    clock: <RealClusterWorld as World>::Clock,
+    clock: RealClock,
     identities: Mutex<Rng>,
     console: Console,
     /// The OpenAPI document, set once all routes are declared.
@@ -190,7 +190,7 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
 /// Serves until `stop` completes, then finishes in-flight requests. `fixed` lists the members of a cluster without metadata.
 pub async fn serve(
     Listener { responses, socket, site, connections_max, backups }: Listener,
-    (node, world): (&Node<RealClusterWorld>, &RealClusterWorld),
+    node: &Node,
     fixed: BTreeMap<NodeId, String>,
     stop: impl Future<Output = ()>,
 ) {
@@ -200,8 +200,8 @@ pub async fn serve(
         node: node.clone(),
         security: site.security.clone(),
         bodies: Arc::new(Semaphore::new(bodies_bytes_max(node.request_memory_bytes()))),
-        clock: *world.clock(),
-        identities: Mutex::new(world.rng("documents")),
+        clock: RealClock,
+        identities: Mutex::new(node.world().rng("documents")),
         console: Console::new(fixed),
         openapi: OnceLock::new(),
         responses,

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use stormglass_node::node::Node;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -18,17 +17,17 @@ use crate::security::AccessKeys;
 /// Spawns [`serve`].
 pub fn spawn_api(
     listener: Listener,
-    node: Node<RealClusterWorld>,
+    node: Node,
     fixed: BTreeMap<NodeId, String>,
     stop: watch::Receiver<()>,
 ) -> JoinHandle<()> {
-    tokio::spawn(async move { serve(listener, (&node, node.world()), fixed, changed(stop)).await })
+    tokio::spawn(async move { serve(listener, &node, fixed, changed(stop)).await })
 }
 
 /// Spawns [`serve_dynamodb`].
 pub fn spawn_dynamodb(
     listener: Listener,
-    node: Node<RealClusterWorld>,
+    node: Node,
     keys: Option<AccessKeys>,
     stop: watch::Receiver<()>,
 ) -> JoinHandle<()> {

@@ -18,7 +18,7 @@ use stormglass_node::config::NodeConfig;
 use stormglass_node::metadata::{Founding, Member};
 use stormglass_node::node::Node;
 use stormglass_node::wire::SPEAK_VERSION;
-use stormglass_world::{AnyClusterWorld, Disk, World};
+use stormglass_world::{Disk, World};
 use tokio::sync::Mutex;
 
 const SHARED: &str = "shared-local-instance";
@@ -37,7 +37,7 @@ const ELECTION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A node with its endpoint.
 pub(crate) struct Database {
-    pub(crate) node: Node<AnyClusterWorld>,
+    pub(crate) node: Node,
     pub(crate) endpoint: Endpoint,
 }
 

@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use stormglass_node::node::Node;
 use stormglass_node::vitals::Vitals;
-use stormglass_node::world::ClusterWorld;
 
 use super::{Metric, Values, counter, gauge, label, one};
 
 const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
 
-pub(super) async fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals) -> [Metric; 7] {
+pub(super) async fn of(node: &Node, vitals: &Vitals) -> [Metric; 7] {
     let round_trips = node.round_trips(ROUND_TRIP_MAX).await;
     [
         Metric {

@@ -18,7 +18,7 @@ use stormglass_node::access::{AuditEvent, Credential, Origin, Policy, SecurityHo
 use stormglass_node::node::Node;
 use stormglass_node::outcome::Error;
 use stormglass_node::world::real::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
-use stormglass_node::world::{ClientId, ClusterWorld, NodeId, Peer};
+use stormglass_node::world::{ClientId, NodeId, Peer};
 
 use super::outbound::first_of;
 use super::plaintext::Plaintext;
@@ -107,7 +107,7 @@ impl NodeSecurity {
     }
 
     /// Turns on the node's access control. Clients can log in until the result is dropped.
-    pub fn attach<W: ClusterWorld>(self: &Arc<Self>, node: &Node<W>) -> Attached {
+    pub fn attach(self: &Arc<Self>, node: &Node) -> Attached {
         node.secure(self.policy.clone(), self.clone());
         let node = node.clone();
         *locked(&self.authenticate) = Some(Arc::new(move |proof| match proof {

@@ -120,7 +120,7 @@ pub struct Removed {
 /// `NotOurs`, `InUse` for the directory; `Corrupt` when a table of the database is damaged; those of `Db::flush`. `Disk` with `NoSpace` if
 /// the copy would leave less free than the database's size up to 1 GiB, or than an eighth of that size;
 /// what it has copied is then deleted.
-pub async fn backup<W: World>(db: &Db<W>, backups: &Path) -> Result<Made, Error> {
+pub async fn backup(db: &Db, backups: &Path) -> Result<Made, Error> {
     backup_with(db, backups, None, |_, _| (), async |_| Ok(())).await
 }
 
@@ -133,8 +133,8 @@ pub async fn backup<W: World>(db: &Db<W>, backups: &Path) -> Result<Made, Error>
 /// # Errors
 ///
 /// Those of [`backup`], and of `others`.
-pub async fn backup_with<W: World>(
-    db: &Db<W>,
+pub async fn backup_with(
+    db: &Db,
     backups: &Path,
     number: Option<u32>,
     progress: impl FnMut(u64, u64),
@@ -144,18 +144,18 @@ pub async fn backup_with<W: World>(
 }
 
 /// A state of a database that can be backed up later. Its tables keep their disk space until it is dropped.
-pub struct Checkpoint<W: World> {
-    db: Db<W>,
+pub struct Checkpoint {
+    db: Db,
     held: Held,
 }
 
-impl<W: World> Checkpoint<W> {
+impl Checkpoint {
     /// Pins a state that contains everything committed before this call. It flushes but copies nothing.
     ///
     /// # Errors
     ///
     /// Those of `Db::flush`.
-    pub async fn of(db: &Db<W>) -> Result<Self, Error> {
+    pub async fn of(db: &Db) -> Result<Self, Error> {
         Ok(Self { db: db.clone(), held: db.handle.hold_tables().await? })
     }
 

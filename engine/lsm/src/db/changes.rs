@@ -8,7 +8,6 @@
 //! The engine retains the segments that recovery needs, plus `Options::change_retention_bytes`. A stream that falls further behind
 //! gets `ChangesGone`; its consumer must scan a snapshot and resume from the snapshot's sequence.
 
-use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -82,13 +81,7 @@ type Reading = (u32, Option<Reader>, u64);
 /// assert!(changes.next(100)?.is_empty());
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-pub struct Changes<W: World> {
-    inner: ChangeCursor,
-    world: PhantomData<fn() -> W>,
-}
-
-/// The implementation of [`Changes`].
-struct ChangeCursor {
+pub struct Changes {
     core: Opaque<Arc<Core>>,
     next: Sequence,
     reading: Option<Reading>,
@@ -96,14 +89,14 @@ struct ChangeCursor {
     is_fresh: bool,
 }
 
-impl<W: World> Changes<W> {
-    pub(super) fn new(core: &Opaque<Arc<Core>>, from: Sequence) -> Self {
-        Self { inner: ChangeCursor::new(core.clone(), from), world: PhantomData }
+impl Changes {
+    pub(super) fn new(core: Opaque<Arc<Core>>, from: Sequence) -> Self {
+        Self { core, next: from.max(Sequence(1)), reading: None, is_fresh: false }
     }
 
     /// The sequence of the next change.
     pub fn position(&self) -> Sequence {
-        self.inner.position()
+        self.next
     }
 
     /// Returns about `most` changes, in whole batches. The result is empty if there are no new changes.
@@ -111,22 +104,8 @@ impl<W: World> Changes<W> {
     /// # Errors
     ///
     /// `ChangesGone`: the WAL no longer contains this position. `Corrupt`, `Disk`, `Poisoned`, `Closed`. An error does not move the position.
-    pub async fn next(&mut self, most: usize) -> Result<Vec<Change>, Error> {
-        self.inner.next(most).await
-    }
-}
-
-impl ChangeCursor {
-    fn new(core: Opaque<Arc<Core>>, from: Sequence) -> Self {
-        Self { core, next: from.max(Sequence(1)), reading: None, is_fresh: false }
-    }
-
-    fn position(&self) -> Sequence {
-        self.next
-    }
-
     #[inline(never)]
-    fn next(&mut self, most: usize) -> BoxFuture<'_, Result<Vec<Change>, Error>> {
+    pub fn next(&mut self, most: usize) -> BoxFuture<'_, Result<Vec<Change>, Error>> {
         Box::pin(async move {
             self.core.check_open()?;
             let published = self.core.published();

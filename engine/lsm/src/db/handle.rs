@@ -1,4 +1,4 @@
-//! The implementation of [`Db`](super::Db), without its type parameter, so that it is compiled once: see [`crate::erased`].
+//! The implementation of [`Db`](super::Db), whose futures are boxed, so that it is compiled once: see [`crate::erased`].
 //!
 //! Each method is documented on `Db`. Point reads are in `get`, and writes in `write`.
 
@@ -12,7 +12,7 @@ use bytes::Bytes;
 use tokio::sync::oneshot;
 
 use super::core::Core;
-use super::iter::MeteredIteration;
+use super::iter::Iter;
 use super::iterate::{self, Iteration, Plan};
 use super::request::Request;
 use super::{
@@ -169,7 +169,7 @@ impl Handle {
         range: (Bound<Bytes>, Bound<Bytes>),
         direction: Direction,
         snapshot: &Snapshot,
-    ) -> Result<MeteredIteration, Error> {
+    ) -> Result<Iter, Error> {
         self.iterate_with(range, direction, snapshot, IterateOptions::default())
     }
 
@@ -179,7 +179,7 @@ impl Handle {
         direction: Direction,
         snapshot: &Snapshot,
         options: IterateOptions,
-    ) -> Result<MeteredIteration, Error> {
+    ) -> Result<Iter, Error> {
         self.core.check_open()?;
         let settings = options.settings();
         let plan = Plan { settings, ..self.plan(range, direction, snapshot.sequence(), snapshot.wall()) };
@@ -187,7 +187,7 @@ impl Handle {
         // The snapshot may have expired, and its versions been compacted away, before the view was loaded.
         snapshot.check(self.core.world.clock().now())?;
         let inner = Iteration::new(&view, plan, self.core.shadowed.as_ref());
-        Ok(MeteredIteration::new(self, inner))
+        Ok(Iter::new(self, inner))
     }
 
     fn plan(&self, range: (Bound<Bytes>, Bound<Bytes>), direction: Direction, at: Sequence, wall: WallTime) -> Plan {

@@ -7,7 +7,6 @@ use super::Db;
 use super::commit::{self, Committer};
 use super::core::Core;
 use crate::erased::Opaque;
-use crate::world::World;
 
 /// Gives the committer back when it is dropped, also after a panic.
 struct Hold<'a> {
@@ -16,7 +15,7 @@ struct Hold<'a> {
     committer: Opaque<Option<Box<Committer>>>,
 }
 
-impl<W: World> Db<W> {
+impl Db {
     /// Calls `poll`, and commits the writes that it starts as one group. It must not block.
     #[doc(hidden)]
     pub fn in_one_commit<T>(&self, poll: impl FnOnce() -> T) -> T {

@@ -2,7 +2,6 @@
 //!
 //! A row that is in memory is returned without a boxed future. Only loading a block has one.
 
-use std::marker::PhantomData;
 use std::sync::Arc;
 use std::task::Poll;
 
@@ -18,13 +17,8 @@ use crate::error::Error;
 use crate::world::{Instant, World};
 
 /// A range iterator: see [`Db::iterate`](super::Db::iterate). It pins its memtables and tables, including those that compaction has since replaced.
-pub struct Iter<W: World> {
-    inner: MeteredIteration,
-    world: PhantomData<fn() -> W>,
-}
-
-/// An iteration that records its cost and latency when it is dropped.
-pub(super) struct MeteredIteration {
+/// Its cost and latency are recorded when it is dropped.
+pub struct Iter {
     core: Opaque<Arc<Core>>,
     keyspace: Keyspace,
     pub(super) inner: Opaque<Iteration>,
@@ -33,38 +27,7 @@ pub(super) struct MeteredIteration {
     began: Instant,
 }
 
-impl<W: World> Iter<W> {
-    pub(super) fn new(inner: MeteredIteration) -> Self {
-        Self { inner, world: PhantomData }
-    }
-
-    /// The next key and its value, or `None` at the end.
-    ///
-    /// # Errors
-    ///
-    /// `Disk` and `Corrupt` when a table cannot be read. The iterator must not be used after an error.
-    pub async fn next(&mut self) -> Result<Option<(Bytes, Entry)>, Error> {
-        self.inner.next().await
-    }
-
-    /// Repositions within the range without reading the keys in between: at the first key at or after `key` when iterating forward,
-    /// or at the last key before it when iterating backward.
-    pub fn seek(&mut self, key: &[u8]) {
-        self.inner.seek(key);
-    }
-
-    /// The read cost so far.
-    pub fn cost(&mut self) -> ReadCost {
-        self.inner.cost()
-    }
-}
-
-// `Iter: Drop` is part of the released API. Dropping its field records the metrics.
-impl<W: World> Drop for Iter<W> {
-    fn drop(&mut self) {}
-}
-
-impl MeteredIteration {
+impl Iter {
     pub(super) fn new(handle: &Handle, iteration: Iteration) -> Self {
         Self {
             core: handle.core.clone(),
@@ -77,7 +40,11 @@ impl MeteredIteration {
     }
 
     /// The next key and its value, or `None` at the end.
-    pub(super) async fn next(&mut self) -> Result<Option<(Bytes, Entry)>, Error> {
+    ///
+    /// # Errors
+    ///
+    /// `Disk` and `Corrupt` when a table cannot be read. The iterator must not be used after an error.
+    pub async fn next(&mut self) -> Result<Option<(Bytes, Entry)>, Error> {
         loop {
             if let Poll::Ready(row) = self.inner.try_next() {
                 self.entries += u64::from(row.is_some());
@@ -92,18 +59,21 @@ impl MeteredIteration {
         Box::pin(self.inner.load())
     }
 
-    fn seek(&mut self, key: &[u8]) {
+    /// Repositions within the range without reading the keys in between: at the first key at or after `key` when iterating forward,
+    /// or at the last key before it when iterating backward.
+    pub fn seek(&mut self, key: &[u8]) {
         self.inner.seek(&keyspace::internal_key(self.keyspace, key));
     }
 
-    fn cost(&mut self) -> ReadCost {
+    /// The read cost so far.
+    pub fn cost(&mut self) -> ReadCost {
         let more = self.inner.take_cost();
         self.cost.add(&more);
         self.cost
     }
 }
 
-impl Drop for MeteredIteration {
+impl Drop for Iter {
     fn drop(&mut self) {
         let cost = self.cost();
         self.core.count_scan(self.entries, &cost);

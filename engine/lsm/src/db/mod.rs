@@ -69,7 +69,6 @@ mod watchdog;
 mod write;
 
 use std::fmt;
-use std::marker::PhantomData;
 use std::ops::Bound;
 use std::path::Path;
 
@@ -133,14 +132,14 @@ pub struct Entry {
 /// # Ok(())
 /// # }
 /// ```
-pub struct Db<W: World> {
+#[derive(Clone)]
+pub struct Db {
     pub(crate) handle: Handle,
-    world: PhantomData<fn() -> W>,
 }
 
-impl<W: World> Db<W> {
+impl Db {
     fn new(handle: Handle) -> Self {
-        Self { handle, world: PhantomData }
+        Self { handle }
     }
 
     /// Opens the data directory, replays the WAL and makes the recovered writes durable.
@@ -149,7 +148,7 @@ impl<W: World> Db<W> {
     ///
     /// `BadOptions`, `Missing`, `NotOurs`, `InUse`, `NewerFormat`, `MarkerDamaged`, `Corrupt`: nothing was changed.
     /// `Disk`: it is safe to retry.
-    pub async fn open(world: W, directory: &Path, options: Options) -> Result<(Self, Recovery), Error> {
+    pub async fn open<W: World>(world: W, directory: &Path, options: Options) -> Result<(Self, Recovery), Error> {
         let (handle, recovery) = Handle::open(AnyWorld::new(world), directory, options).await?;
         Ok((Self::new(handle), recovery))
     }
@@ -161,7 +160,11 @@ impl<W: World> Db<W> {
     /// # Errors
     ///
     /// As [`Db::open`], without `InUse`.
-    pub async fn open_read_only(world: W, directory: &Path, options: Options) -> Result<(Self, Recovery), Error> {
+    pub async fn open_read_only<W: World>(
+        world: W,
+        directory: &Path,
+        options: Options,
+    ) -> Result<(Self, Recovery), Error> {
         let (handle, recovery) = Handle::open_read_only(AnyWorld::new(world), directory, options).await?;
         Ok((Self::new(handle), recovery))
     }
@@ -226,13 +229,13 @@ impl<W: World> Db<W> {
     }
 
     /// Begins a transaction on this keyspace.
-    pub fn transaction(&self, isolation: Isolation) -> Transaction<W> {
+    pub fn transaction(&self, isolation: Isolation) -> Transaction {
         Transaction::begin(self.handle.clone(), isolation)
     }
 
     /// Streams the changes to all keyspaces, starting at `from`. To continue from a snapshot, pass its sequence plus one.
-    pub fn changes(&self, from: Sequence) -> Changes<W> {
-        Changes::new(&self.handle.core, from)
+    pub fn changes(&self, from: Sequence) -> Changes {
+        Changes::new(self.handle.core.clone(), from)
     }
 
     /// Pending flush and compaction work.
@@ -313,8 +316,8 @@ impl<W: World> Db<W> {
         range: (Bound<Bytes>, Bound<Bytes>),
         direction: Direction,
         snapshot: &Snapshot,
-    ) -> Result<Iter<W>, Error> {
-        self.handle.iterate(range, direction, snapshot).map(Iter::new)
+    ) -> Result<Iter, Error> {
+        self.handle.iterate(range, direction, snapshot)
     }
 
     /// Like [`Db::iterate`], with cache and readahead options.
@@ -328,8 +331,8 @@ impl<W: World> Db<W> {
         direction: Direction,
         snapshot: &Snapshot,
         options: IterateOptions,
-    ) -> Result<Iter<W>, Error> {
-        self.handle.iterate_with(range, direction, snapshot, options).map(Iter::new)
+    ) -> Result<Iter, Error> {
+        self.handle.iterate_with(range, direction, snapshot, options)
     }
 
     /// The engine's current metrics.
@@ -394,13 +397,7 @@ impl<W: World> Db<W> {
     }
 }
 
-impl<W: World> Clone for Db<W> {
-    fn clone(&self) -> Self {
-        Self::new(self.handle.clone())
-    }
-}
-
-impl<W: World> fmt::Debug for Db<W> {
+impl fmt::Debug for Db {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.handle.fmt(formatter)
     }

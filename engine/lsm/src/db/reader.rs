@@ -28,7 +28,7 @@ pub struct Reader<'a> {
 }
 
 #[doc(hidden)]
-impl<W: World> Db<W> {
+impl Db {
     pub fn reader(&self) -> Reader<'_> {
         Reader::new(&self.handle)
     }

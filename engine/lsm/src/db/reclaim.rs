@@ -11,7 +11,6 @@
 //! disk without space for that, they are synced in the WAL instead: see [`UnflushedDeletions`].
 
 use std::collections::BTreeMap;
-use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -70,40 +69,26 @@ pub(super) struct UnflushedDeletions {
 
 /// Frees the disk space of deleted ranges: see [`Db::reclaimer`].
 #[derive(Debug)]
-pub struct Reclaimer<W: World> {
-    inner: ReclaimerState,
-    world: PhantomData<fn() -> W>,
-}
-
-/// The implementation of [`Reclaimer`].
-#[derive(Debug)]
-struct ReclaimerState {
+pub struct Reclaimer {
     db: Handle,
     measured: Measured,
 }
 
-impl<W: World> Db<W> {
+impl Db {
     /// Returns a handle whose [`Reclaimer::run`] an application that deletes ranges should call every few seconds.
-    pub fn reclaimer(&self) -> Reclaimer<W> {
-        let inner = ReclaimerState { db: self.handle.clone(), measured: Measured::default() };
-        Reclaimer { inner, world: PhantomData }
+    pub fn reclaimer(&self) -> Reclaimer {
+        Reclaimer { db: self.handle.clone(), measured: Measured::default() }
     }
 }
 
-impl<W: World> Reclaimer<W> {
+impl Reclaimer {
     /// Frees the space of deleted ranges that no snapshot reads. The I/O is proportional to the size of those ranges.
     ///
     /// # Errors
     ///
     /// Those of [`Db::compact`]. A table that fails does not stop the others.
-    pub async fn run(&mut self) -> Result<(), Error> {
-        self.inner.run().await
-    }
-}
-
-impl ReclaimerState {
     #[inline(never)]
-    fn run(&mut self) -> BoxFuture<'_, Result<(), Error>> {
+    pub fn run(&mut self) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             self.db.check_writer()?;
             let core = Arc::clone(&self.db.core);

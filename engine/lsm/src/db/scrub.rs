@@ -13,12 +13,10 @@ use std::path::PathBuf;
 use bytes::Bytes;
 
 use super::handle::Handle;
-use super::iter::MeteredIteration;
 use super::keyspace::user_key;
 use super::{Db, Direction, Iter, Snapshot, all_keys};
 use crate::erased::BoxFuture;
 use crate::error::Error;
-use crate::world::World;
 
 /// A corrupt block in a table that is still in use.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,7 +45,7 @@ pub struct LiveTable {
     pub is_suspect: bool,
 }
 
-impl<W: World> Db<W> {
+impl Db {
     /// The tables in use.
     pub fn live_tables(&self) -> Vec<LiveTable> {
         self.handle.live_tables()
@@ -83,8 +81,8 @@ impl<W: World> Db<W> {
     /// # Errors
     ///
     /// Those of [`Db::iterate`].
-    pub fn salvage(&self, range: (Bound<Bytes>, Bound<Bytes>), snapshot: &Snapshot) -> Result<Iter<W>, Error> {
-        self.handle.salvage(range, snapshot).map(Iter::new)
+    pub fn salvage(&self, range: (Bound<Bytes>, Bound<Bytes>), snapshot: &Snapshot) -> Result<Iter, Error> {
+        self.handle.salvage(range, snapshot)
     }
 }
 
@@ -144,7 +142,7 @@ impl Handle {
         view.tables().any(|open| open.table.quarantine().check(*offset).is_err() && open.table.path() == file)
     }
 
-    fn salvage(&self, range: (Bound<Bytes>, Bound<Bytes>), snapshot: &Snapshot) -> Result<MeteredIteration, Error> {
+    fn salvage(&self, range: (Bound<Bytes>, Bound<Bytes>), snapshot: &Snapshot) -> Result<Iter, Error> {
         let mut iteration = self.iterate(range, Direction::Forward, snapshot)?;
         iteration.inner.skip_all_gaps();
         Ok(iteration)

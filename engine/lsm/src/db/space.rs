@@ -71,7 +71,7 @@ const SYNC_BYTES: u64 = 1024 * 1024;
 const RESERVE_RETRIES: u32 = 20;
 const RESERVE_RETRY_AFTER: Duration = Duration::from_millis(30);
 
-impl<W: World> Db<W> {
+impl Db {
     /// Like [`Db::write`], but also accepted on a full disk while the reserved space lasts. For the small records that an application must
     /// store before it can delete data.
     #[doc(hidden)]

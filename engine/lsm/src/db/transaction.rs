@@ -11,7 +11,6 @@
 //! the key that the other writes can both commit. Serializable isolation rejects the second.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::marker::PhantomData;
 use std::ops::Bound;
 
 use bytes::Bytes;
@@ -24,7 +23,6 @@ use super::{Entry, Handle};
 use crate::erased::{BoxFuture, finish};
 use crate::error::Error;
 use crate::format::Sequence;
-use crate::world::World;
 
 /// A transaction's isolation level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -58,13 +56,7 @@ pub enum Isolation {
 /// assert_eq!(db.get(b"visits")?.map(|entry| entry.value[0]), Some(1));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-pub struct Transaction<W: World> {
-    inner: TransactionState,
-    world: PhantomData<fn() -> W>,
-}
-
-/// The implementation of [`Transaction`].
-struct TransactionState {
+pub struct Transaction {
     db: Handle,
     snapshot: Snapshot,
     isolation: Isolation,
@@ -73,60 +65,8 @@ struct TransactionState {
     ranges_read: Vec<(Bound<Bytes>, Bound<Bytes>)>,
 }
 
-impl<W: World> Transaction<W> {
+impl Transaction {
     pub(super) fn begin(db: Handle, isolation: Isolation) -> Self {
-        Self { inner: TransactionState::begin(db, isolation), world: PhantomData }
-    }
-
-    /// The value of `key`: the transaction's own write if there is one, otherwise the snapshot's.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`Db::get_at`](super::Db::get_at).
-    pub async fn get(&mut self, key: &[u8]) -> Result<Option<Bytes>, Error> {
-        self.inner.get(key).await
-    }
-
-    /// Up to `limit` keys of a range and their values, in order, from the snapshot overlaid with the transaction's own writes.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`Db::scan`](super::Db::scan).
-    pub async fn scan(
-        &mut self,
-        range: (Bound<Bytes>, Bound<Bytes>),
-        limit: usize,
-    ) -> Result<Vec<(Bytes, Bytes)>, Error> {
-        self.inner.scan(range, limit).await
-    }
-
-    /// Writes `value` to `key`. Only this transaction sees the write until it commits.
-    pub fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) {
-        self.inner.put(key.as_ref(), value.as_ref());
-    }
-
-    /// Deletes `key`. Only this transaction sees the deletion until it commits.
-    pub fn delete(&mut self, key: impl AsRef<[u8]>) {
-        self.inner.delete(key.as_ref());
-    }
-
-    /// The sequence of the transaction's snapshot.
-    pub fn sequence(&self) -> Sequence {
-        self.inner.sequence()
-    }
-
-    /// Applies the writes atomically.
-    ///
-    /// # Errors
-    ///
-    /// `Conflict`: nothing was applied; retry the transaction. Those of [`Db::write`](super::Db::write), and `SnapshotTooOld`.
-    pub async fn commit(self) -> Result<Sequence, Error> {
-        self.inner.commit().await
-    }
-}
-
-impl TransactionState {
-    fn begin(db: Handle, isolation: Isolation) -> Self {
         let snapshot = db.snapshot();
         let writes = BTreeMap::new();
         let keys_read = BTreeSet::new();
@@ -134,8 +74,13 @@ impl TransactionState {
         Self { db, snapshot, isolation, writes, keys_read, ranges_read }
     }
 
+    /// The value of `key`: the transaction's own write if there is one, otherwise the snapshot's.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Db::get_at`](super::Db::get_at).
     #[inline(never)]
-    fn get<'a>(&'a mut self, key: &'a [u8]) -> BoxFuture<'a, Result<Option<Bytes>, Error>> {
+    pub fn get<'a>(&'a mut self, key: &'a [u8]) -> BoxFuture<'a, Result<Option<Bytes>, Error>> {
         Box::pin(async move {
             if let Some(written) = self.writes.get(key) {
                 return Ok(written.clone());
@@ -149,8 +94,13 @@ impl TransactionState {
         })
     }
 
+    /// Up to `limit` keys of a range and their values, in order, from the snapshot overlaid with the transaction's own writes.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Db::scan`](super::Db::scan).
     #[inline(never)]
-    fn scan(
+    pub fn scan(
         &mut self,
         range: (Bound<Bytes>, Bound<Bytes>),
         limit: usize,
@@ -187,21 +137,29 @@ impl TransactionState {
         })
     }
 
-    fn put(&mut self, key: &[u8], value: &[u8]) {
-        let value = Bytes::copy_from_slice(value);
-        self.writes.insert(Bytes::copy_from_slice(key), Some(value));
+    /// Writes `value` to `key`. Only this transaction sees the write until it commits.
+    pub fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) {
+        let value = Bytes::copy_from_slice(value.as_ref());
+        self.writes.insert(Bytes::copy_from_slice(key.as_ref()), Some(value));
     }
 
-    fn delete(&mut self, key: &[u8]) {
-        self.writes.insert(Bytes::copy_from_slice(key), None);
+    /// Deletes `key`. Only this transaction sees the deletion until it commits.
+    pub fn delete(&mut self, key: impl AsRef<[u8]>) {
+        self.writes.insert(Bytes::copy_from_slice(key.as_ref()), None);
     }
 
-    fn sequence(&self) -> Sequence {
+    /// The sequence of the transaction's snapshot.
+    pub fn sequence(&self) -> Sequence {
         self.snapshot.sequence()
     }
 
+    /// Applies the writes atomically.
+    ///
+    /// # Errors
+    ///
+    /// `Conflict`: nothing was applied; retry the transaction. Those of [`Db::write`](super::Db::write), and `SnapshotTooOld`.
     #[inline(never)]
-    fn commit(self) -> BoxFuture<'static, Result<Sequence, Error>> {
+    pub fn commit(self) -> BoxFuture<'static, Result<Sequence, Error>> {
         Box::pin(async move {
             let since = self.snapshot.sequence();
             self.snapshot.check(self.db.now())?;

@@ -65,7 +65,7 @@ impl Drop for Timed<'_> {
     }
 }
 
-impl<W: World> Db<W> {
+impl Db {
     /// How long the commit or the [probe](Db::probe_disk) in progress has been waiting for the disk; zero if there is none.
     pub fn stalled_for(&self) -> Duration {
         self.handle.stalled_for()

@@ -20,12 +20,12 @@ const HOUR_MICROS: u64 = 3_600_000_000;
 
 struct Player {
     world: MemoryWorld,
-    spaces: [Db<MemoryWorld>; 2],
+    spaces: [Db; 2],
     options: Options,
     model: Model,
     snapshots: Vec<(Snapshot, State)>,
-    transaction: Option<(Transaction<MemoryWorld>, Pending)>,
-    stream: Changes<MemoryWorld>,
+    transaction: Option<(Transaction, Pending)>,
+    stream: Changes,
     followed: usize,
     copies: usize,
 }
@@ -55,7 +55,7 @@ pub(super) async fn play(options: Options, steps: Vec<Step>) {
     player.follow_from_the_beginning().await;
 }
 
-async fn spaces_of(world: &MemoryWorld, directory: &Path, options: &Options) -> Result<[Db<MemoryWorld>; 2], Error> {
+async fn spaces_of(world: &MemoryWorld, directory: &Path, options: &Options) -> Result<[Db; 2], Error> {
     let (db, _) = Db::open(world.clone(), directory, options.clone()).await?;
     let other = db.keyspace("other").await?;
     Ok([db, other])
@@ -263,7 +263,7 @@ impl Player {
     }
 
     /// Scans everything in both directions, possibly on an engine other than the player's.
-    async fn compare(&self, db: &Db<MemoryWorld>, space: Space, state: &State) {
+    async fn compare(&self, db: &Db, space: Space, state: &State) {
         let snapshot = db.snapshot();
         for backward in [false, true] {
             let found = iterate(db, &ALL, backward, &snapshot).await;
@@ -390,7 +390,7 @@ fn same(found: &[Found], expected: &[Found], what: &str) {
     assert!(found == expected, "{what}: a value differs");
 }
 
-async fn iterate(db: &Db<MemoryWorld>, range: &KeyRange, backward: bool, snapshot: &Snapshot) -> Vec<Found> {
+async fn iterate(db: &Db, range: &KeyRange, backward: bool, snapshot: &Snapshot) -> Vec<Found> {
     let direction = if backward { Direction::Backward } else { Direction::Forward };
     let mut iteration = db.iterate(shared(range), direction, snapshot).expect("an iteration");
     let mut found = Vec::new();

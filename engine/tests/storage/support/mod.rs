@@ -48,7 +48,7 @@ impl MemoryWorld {
         Self { disk, clock: MemoryClock::default(), tasks: MemoryTasks }
     }
 
-    pub(crate) async fn open(&self, options: Options) -> Result<(Db<Self>, Recovery), Error> {
+    pub(crate) async fn open(&self, options: Options) -> Result<(Db, Recovery), Error> {
         Db::open(self.clone(), Path::new(DIRECTORY), options).await
     }
 }
@@ -191,14 +191,14 @@ pub(crate) fn key_of(index: u64) -> Vec<u8> {
 }
 
 /// Writes numbered `1..=count`, one after the other, each under its own key.
-pub(crate) async fn write_numbered(db: &Db<MemoryWorld>, count: u64) {
+pub(crate) async fn write_numbered(db: &Db, count: u64) {
     for index in 1..=count {
         assert_eq!(db.put(key_of(index), value_of(index)).await.expect("a write"), Sequence(index));
     }
 }
 
 /// Asserts that exactly writes `1..=n` of the numbered ones are there, with their values; returns `n`.
-pub(crate) async fn numbered_prefix(db: &Db<MemoryWorld>, attempted: u64) -> u64 {
+pub(crate) async fn numbered_prefix(db: &Db, attempted: u64) -> u64 {
     let last = db.statistics().sequence.0;
     assert!(last <= attempted, "sequence {last} was never written");
     for index in 1..=attempted {

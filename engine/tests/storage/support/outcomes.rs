@@ -10,8 +10,6 @@ use std::collections::BTreeMap;
 
 use engine::{Db, Direction, Error, Outcome, all_keys};
 
-use super::MemoryWorld;
-
 /// What each key may hold: what was acknowledged last, and what may have been written since.
 #[derive(Debug, Default)]
 pub(crate) struct AllowedValues {
@@ -35,7 +33,7 @@ impl AllowedValues {
     }
 
     /// Reads everything by every method. A read may fail but must never return a wrong result.
-    pub(crate) async fn check(&self, db: &Db<MemoryWorld>, may_fail: impl Fn(&Error) -> bool, what: &str) {
+    pub(crate) async fn check(&self, db: &Db, may_fail: impl Fn(&Error) -> bool, what: &str) {
         for (key, held) in &self.keys {
             match db.get(key.as_bytes()).await {
                 Ok(found) => {

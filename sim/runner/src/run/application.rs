@@ -15,7 +15,7 @@ use super::nodes::Cluster;
 use super::workloads::Boxed;
 use super::{FAULTS, inject};
 use crate::scenario::Scenario;
-use crate::world::{NodeWorld, Recording, Simulator, run_sealed_recording};
+use crate::world::{Recording, Simulator, run_sealed_recording};
 
 /// A simulated cluster.
 #[derive(Clone)]
@@ -43,7 +43,7 @@ impl Stage {
     }
 
     /// The members that serve now.
-    pub fn serving(&self) -> Vec<(NodeId, Arc<Node<NodeWorld>>)> {
+    pub fn serving(&self) -> Vec<(NodeId, Arc<Node>)> {
         self.cluster.serving()
     }
 }

@@ -8,8 +8,6 @@ use cluster::access::{AuditEvent, Credential, Policy, SecurityHooks};
 use cluster::node::Node;
 use cluster::world::{ClientId, NodeId};
 
-use crate::world::NodeWorld;
-
 /// The shortest that a configuration may set.
 pub(super) const REVOCATION_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -24,7 +22,7 @@ pub(super) fn digest(token: u32) -> String {
     format!("{token:064x}")
 }
 
-pub(super) fn secure(node: &Node<NodeWorld>) {
+pub(super) fn secure(node: &Node) {
     let mut policy = Policy::default();
     policy.revocation_timeout = REVOCATION_TIMEOUT;
     node.secure(policy, Arc::new(ByClientId));

@@ -40,7 +40,7 @@ pub(super) type Companion = Arc<dyn Fn(&NodeWorld) + Send + Sync>;
 /// The test harness's view of a node's current process.
 #[derive(Default)]
 pub(super) struct Slot {
-    serving: Option<Arc<Node<NodeWorld>>>,
+    serving: Option<Arc<Node>>,
     /// Why the last start failed.
     pub(super) failure: Option<String>,
     /// Whether `failure` is a corrupt file.
@@ -199,7 +199,7 @@ impl Machine {
     }
 
     /// The node that serves here, if one does.
-    pub(super) fn serving(&self) -> Option<Arc<Node<NodeWorld>>> {
+    pub(super) fn serving(&self) -> Option<Arc<Node>> {
         self.lock().serving.clone()
     }
 

@@ -33,7 +33,7 @@ impl Membership {
     }
 
     /// Opens a node in the process of `world`.
-    pub(crate) async fn start(self, world: NodeWorld, config: NodeConfig) -> Result<Node<NodeWorld>, StartError> {
+    pub(crate) async fn start(self, world: NodeWorld, config: NodeConfig) -> Result<Node, StartError> {
         match self {
             Self::Bootstrap { zones, version } => Node::start_at_version(world, config, zones, version).await,
             Self::Join => Node::start_in_group(world, config, None).await,

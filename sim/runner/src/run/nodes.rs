@@ -30,7 +30,7 @@ use super::{cold, models, operators};
 use crate::check::soundness::NodeAtRest;
 use crate::fault::Circumstances;
 use crate::scenario::{self, GC_GRACE_MICROS, Recoveries, Scenario};
-use crate::world::{NodeWorld, Simulator, Survival};
+use crate::world::{Simulator, Survival};
 
 /// How long the nodes of a new cluster may take to start.
 const START_MICROS: u64 = 30_000_000;
@@ -276,7 +276,7 @@ impl Cluster {
         Some(answer)
     }
 
-    fn operator_node(&self) -> Option<(NodeId, Arc<Node<NodeWorld>>)> {
+    fn operator_node(&self) -> Option<(NodeId, Arc<Node>)> {
         let asked = self.metadata_leader().into_iter().chain(self.nodes());
         asked.filter_map(|node| Some((node, self.member(node).serving()?))).find(|(_, node)| node.poisoned().is_none())
     }
@@ -289,7 +289,7 @@ impl Cluster {
     }
 
     /// The members that serve now.
-    pub(super) fn serving(&self) -> Vec<(NodeId, Arc<Node<NodeWorld>>)> {
+    pub(super) fn serving(&self) -> Vec<(NodeId, Arc<Node>)> {
         self.nodes().filter_map(|node| Some((node, self.member(node).serving()?))).collect()
     }
 

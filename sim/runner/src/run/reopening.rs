@@ -17,7 +17,7 @@ use crate::world::{NodeWorld, SimulatedTask, Simulator};
 const POLL: Duration = Duration::from_millis(500);
 
 /// Completes once the node has failed, its disk works again, and it has released its data.
-pub(super) async fn until_released(world: &NodeWorld, node: &Node<NodeWorld>) {
+pub(super) async fn until_released(world: &NodeWorld, node: &Node) {
     while !node.needs_reopening() || node.check_reopening().await.is_err() {
         world.clock().sleep_until(world.clock().now() + POLL).await;
         node.probe_disk().await;

@@ -20,7 +20,7 @@ use super::setup::config;
 use super::workloads::{self, Context};
 use crate::history::{OperationKind, Outcome};
 use crate::scenario::{Scenario, WorkloadKind};
-use crate::world::{NodeWorld, protocol};
+use crate::world::protocol;
 
 /// A value must hold its name and length.
 const VALUE_BYTES_LEAST: usize = 16;
@@ -38,7 +38,7 @@ fn plan(nodes: usize) -> Scenario {
 }
 
 impl System for Stormglass {
-    type Node = (Host, Node<NodeWorld>);
+    type Node = (Host, Node);
     const NODES: RangeInclusive<u16> = 3..=5;
 
     async fn start(&self, host: Host) -> Result<Self::Node, Error> {
@@ -100,7 +100,7 @@ impl<const TARGET: usize> Keys<TARGET> {
 impl<const TARGET: usize> Workload<Stormglass> for Keys<TARGET> {
     const MODEL: Model = Model::Register;
 
-    async fn invoke(&self, (host, node): &(Host, Node<NodeWorld>), operation: Operation) -> Result<Reply, Error> {
+    async fn invoke(&self, (host, node): &(Host, Node), operation: Operation) -> Result<Reply, Error> {
         let (plan, workload) = (&self.plan, workloads::operations(&self.plan));
         let timeout = Duration::from_micros(plan.cluster.coordinator_timeout_micros);
         let mut client = node.requester().in_keyspace(workload.keyspace());

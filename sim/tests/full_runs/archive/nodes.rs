@@ -100,7 +100,7 @@ impl Cluster {
         self.machines[&node].start(async move |world: NodeWorld| {
             let node = Node::start_at_version(world, config, BTreeMap::new(), version).await.unwrap();
             node.keep_backups_in(folder);
-            tokio::join!(node.serve(), stormglass_server::archive::run(node.erased(), policy, connect, status));
+            tokio::join!(node.serve(), stormglass_server::archive::run(node.clone(), policy, connect, status));
         });
     }
 

@@ -93,7 +93,7 @@ pub(super) fn run_on(
 
 struct Writer {
     world: SoloWorld,
-    db: Db<SoloWorld>,
+    db: Db,
     written: u64,
     rng: Rng,
     workload: Workload,

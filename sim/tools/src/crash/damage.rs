@@ -179,12 +179,7 @@ pub(super) async fn read_what_is_left<W: World>(
 }
 
 /// Checks that every scan and get is correct or returns an error. Returns the readable keys.
-async fn read_all<W: World>(
-    handles: &Handles<W>,
-    log: &Log,
-    held: &Held,
-    left: &mut Left,
-) -> Result<BTreeSet<Key>, String> {
+async fn read_all(handles: &Handles, log: &Log, held: &Held, left: &mut Left) -> Result<BTreeSet<Key>, String> {
     let snapshot = handles.db().snapshot();
     for scanned in [handles.scan(&snapshot).await, handles.scan_backward(&snapshot).await] {
         match scanned {

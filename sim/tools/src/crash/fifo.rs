@@ -30,7 +30,7 @@ const SURVIVORS_DRAWN_FROM: usize = 8;
 
 /// A database with FIFO compaction.
 struct Aging {
-    handles: Handles<SoloWorld>,
+    handles: Handles,
     world: SoloWorld,
     ledger: Ledger,
     bounds: Fifo,
@@ -81,7 +81,7 @@ pub(super) fn age(seed: u64) -> Result<(), String> {
     Ok(())
 }
 
-async fn open(world: &SoloWorld, options: &Options) -> Result<(Handles<SoloWorld>, Recovery), Error> {
+async fn open(world: &SoloWorld, options: &Options) -> Result<(Handles, Recovery), Error> {
     let (db, recovery) = Db::open(world.clone(), Path::new(DIRECTORY), options.clone()).await?;
     Ok((Handles::of(db).await?, recovery))
 }
@@ -134,7 +134,7 @@ impl Aging {
     }
 
     async fn write(&mut self, changes: &[Change]) -> Result<(), Error> {
-        let flushed_bytes = |db: &Db<SoloWorld>| db.statistics().flushes.bytes_out;
+        let flushed_bytes = |db: &Db| db.statistics().flushes.bytes_out;
         let (db, asked) = (self.handles.db(), self.world.clock().wall());
         write(&self.handles, &self.ledger, changes.to_vec(), asked, true).await?;
         let before = flushed_bytes(db);

@@ -32,15 +32,15 @@ const BESIDE_ONE_IN: usize = 8;
 
 /// An open engine, with a handle to each of the keyspaces that are written.
 #[derive(Clone)]
-pub(super) struct Handles<W: World> {
-    of_spaces: Vec<Db<W>>,
+pub(super) struct Handles {
+    of_spaces: Vec<Db>,
     /// The same keyspaces, from concurrent opens by name. Writes use these, and reads use `of_spaces`.
     written: Vec<Keyspace>,
 }
 
-impl<W: World> Handles<W> {
+impl Handles {
     /// Opens or creates every keyspace.
-    pub(super) async fn of(db: Db<W>) -> Result<Self, Error> {
+    pub(super) async fn of(db: Db) -> Result<Self, Error> {
         let (mut of_spaces, mut written) = (Vec::with_capacity(SPACES.len()), Vec::with_capacity(SPACES.len()));
         for name in SPACES {
             let (one, other) = match name {
@@ -54,7 +54,7 @@ impl<W: World> Handles<W> {
     }
 
     /// Opens the existing keyspaces, in order.
-    pub(super) async fn existing(db: Db<W>) -> Result<Self, Error> {
+    pub(super) async fn existing(db: Db) -> Result<Self, Error> {
         let known = db.keyspaces();
         let mut handles = Self { of_spaces: vec![db.clone()], written: vec![db.own_keyspace()] };
         for name in SPACES.into_iter().flatten().filter(|name| known.iter().any(|(known, _)| known == name)) {
@@ -66,7 +66,7 @@ impl<W: World> Handles<W> {
     }
 
     /// The engine as a whole.
-    pub(super) fn db(&self) -> &Db<W> {
+    pub(super) fn db(&self) -> &Db {
         &self.of_spaces[0]
     }
 
@@ -159,13 +159,13 @@ type Writing<W> = <<W as World>::Tasks as Tasks>::Handle<Result<(), Error>>;
 /// One process's view of a run.
 pub(super) struct Process<W: World> {
     pub(super) world: W,
-    pub(super) handles: Handles<W>,
+    pub(super) handles: Handles,
     pub(super) ledger: Ledger,
     pub(super) durability: Durability,
     /// Open snapshots, with their contents at creation.
     pub(super) snapshots: Vec<(Snapshot, Held)>,
     /// Change streams that are read now and then.
-    pub(super) streams: Vec<Changes<W>>,
+    pub(super) streams: Vec<Changes>,
 }
 
 /// Runs lifetime number `life` of the plan. A wrong answer takes precedence over an error of the engine.
@@ -374,8 +374,8 @@ pub(super) async fn end_writing(writers: Vec<impl TaskHandle<Result<(), Error>>>
 }
 
 /// Writes a batch and records the outcome in the ledger.
-pub(super) async fn write<W: World>(
-    handles: &Handles<W>,
+pub(super) async fn write(
+    handles: &Handles,
     ledger: &Ledger,
     changes: Vec<Change>,
     asked: WallTime,
@@ -386,8 +386,8 @@ pub(super) async fn write<W: World>(
 }
 
 /// Like `write`, for a prebuilt batch that may have conditions.
-pub(super) async fn write_batch<W: World>(
-    handles: &Handles<W>,
+pub(super) async fn write_batch(
+    handles: &Handles,
     ledger: &Ledger,
     batch: Batch,
     (changes, asked): (Vec<Change>, WallTime),

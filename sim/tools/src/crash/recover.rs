@@ -168,7 +168,7 @@ async fn judge<W: World>(
 }
 
 /// Checks forward scans, backward scans and gets.
-async fn judge_reads<W: World>(handles: &Handles<W>, log: &Log, held: &Held, count: usize) -> Result<(), Unfit> {
+async fn judge_reads(handles: &Handles, log: &Log, held: &Held, count: usize) -> Result<(), Unfit> {
     let snapshot = handles.db().snapshot();
     let found = handles.scan(&snapshot).await?;
     compare(&found, held).map_err(|key| Unfit::Wrong(format!("after {count} writes, {key}")))?;
@@ -228,7 +228,7 @@ async fn judge_tail<W: World>(world: &W, recovery: &Recovery) -> Result<(), Unfi
 }
 
 /// Checks that every keyspace with data is registered under its name.
-pub(super) fn judge_keyspaces<W: World>(db: &Db<W>, held: &Held) -> Result<(), String> {
+pub(super) fn judge_keyspaces(db: &Db, held: &Held) -> Result<(), String> {
     let known = db.keyspaces();
     for (space, name) in SPACES.iter().enumerate() {
         let Some(name) = name else { continue };

@@ -79,12 +79,7 @@ impl<W: World> Process<W> {
 }
 
 /// Reads the next changes, and compares them with what was written. Returns whether there may be more.
-async fn read_on<W: World>(
-    handles: &Handles<W>,
-    stream: &mut Changes<W>,
-    log: &Log,
-    most: usize,
-) -> Result<bool, String> {
+async fn read_on(handles: &Handles, stream: &mut Changes, log: &Log, most: usize) -> Result<bool, String> {
     let from = stream.position();
     let expected = changes_from(handles, log, from);
     let found = match stream.next(most).await {
@@ -114,7 +109,7 @@ fn is_beginning(found: &[Change], written: &[Change], from: Sequence) -> Result<
 }
 
 /// The acknowledged changes from sequence `from` on, in change stream format.
-fn changes_from<W: World>(handles: &Handles<W>, log: &Log, from: Sequence) -> Vec<Change> {
+fn changes_from(handles: &Handles, log: &Log, from: Sequence) -> Vec<Change> {
     let mut changes = Vec::new();
     for write in (0..log.len()).map(|index| log.write(index)) {
         let Some(last) = write.sequence.filter(|last| *last >= from.0) else { continue };

@@ -108,7 +108,7 @@ impl<W: World> Reality<'_, W> {
         Ok(Judged { count, copies, is_torn: recovery.torn_tail.is_some() })
     }
 
-    fn open(&self, directory: &Path, create: bool) -> Result<(BlockingDb<W>, engine::Recovery), Error> {
+    fn open(&self, directory: &Path, create: bool) -> Result<(BlockingDb, engine::Recovery), Error> {
         let options = Options {
             create_if_missing: create,
             compaction_jobs: 0,
@@ -122,7 +122,7 @@ impl<W: World> Reality<'_, W> {
     }
 
     /// Checks every key by scan and by get.
-    fn compare(&self, db: &BlockingDb<W>, story: &Story, held: &Held) -> Result<(), String> {
+    fn compare(&self, db: &BlockingDb, story: &Story, held: &Held) -> Result<(), String> {
         let found = scan(db).map_err(|error| error.to_string())?;
         if let Some(key) = difference(&found, held) {
             return Err(format!("{} contains {:?}, expected {:?}", key.escape_ascii(), found.get(key), held.get(key)));
@@ -142,7 +142,7 @@ impl<W: World> Reality<'_, W> {
     }
 
     /// Writes once more, closes, and opens again.
-    fn go_on(&self, folder: &Path, db: BlockingDb<W>, case: Case<'_>, held: &Held) -> Result<(), String> {
+    fn go_on(&self, folder: &Path, db: BlockingDb, case: Case<'_>, held: &Held) -> Result<(), String> {
         let words = |error: Error| error.to_string();
         let (key, value) = (key_in_partition(0, b"one more"), Bytes::from_static(b"behind what was recovered"));
         let sequence = db.put(&key, &value).map_err(words)?;
@@ -245,7 +245,7 @@ pub(super) fn made(copy: &Copy, is_made: bool, is_whole: bool) -> Result<(), Str
 }
 
 /// Scans all user keys.
-fn scan<W: World>(db: &BlockingDb<W>) -> Result<Held, Error> {
+fn scan(db: &BlockingDb) -> Result<Held, Error> {
     let mut held = Held::new();
     let (snapshot, mut from) = (db.snapshot(), Bound::Included(key_in_partition(0, b"")));
     loop {

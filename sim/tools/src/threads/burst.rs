@@ -15,7 +15,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::Rng;
-use engine::world::real::RealWorld;
 use engine::{Batch, Db, Direction, Error, Expected};
 use tokio::task::JoinSet;
 
@@ -59,10 +58,8 @@ impl Default for Ledger {
     }
 }
 
-type World = RealWorld;
-
 /// Runs all tasks to completion.
-pub(super) async fn burst((db, directory): (&Db<World>, &Path), ledger: &Arc<Ledger>, rng: &Rng) -> Result<(), String> {
+pub(super) async fn burst((db, directory): (&Db, &Path), ledger: &Arc<Ledger>, rng: &Rng) -> Result<(), String> {
     let mut tasks = JoinSet::new();
     // A single writer produces non-overlapping tables, which exercises trivial moves.
     let is_alone = rng.fork("alone").chance(1, 3);
@@ -144,7 +141,7 @@ impl Ledger {
         (self.writes.load(Ordering::Relaxed), self.reads.load(Ordering::Relaxed))
     }
 
-    async fn write(&self, db: &Db<World>, pair: usize) -> Result<(), String> {
+    async fn write(&self, db: &Db, pair: usize) -> Result<(), String> {
         let change = self.pairs[pair].begin();
         let value = format!("{change}:{}", padding_of(change));
         let write = |batch: Batch, side| match is_deletion(change) {
@@ -168,7 +165,7 @@ impl Ledger {
         Ok(())
     }
 
-    async fn get(&self, db: &Db<World>, rng: &mut Rng) -> Result<(), String> {
+    async fn get(&self, db: &Db, rng: &mut Rng) -> Result<(), String> {
         let (pair, side) = (rng.below(PAIRS as u64) as usize, if rng.chance(1, 2) { 'a' } else { 'b' });
         let (name, least) = (key(pair, side), self.pairs[pair].least());
         let found = within(db.get(name.as_bytes()), "a get").await?;
@@ -179,7 +176,7 @@ impl Ledger {
     }
 
     /// Scans all pairs in one snapshot.
-    async fn scan(&self, db: &Db<World>, rng: &mut Rng) -> Result<(), String> {
+    async fn scan(&self, db: &Db, rng: &mut Rng) -> Result<(), String> {
         let least: Vec<u64> = self.pairs.iter().map(Register::least).collect();
         let snapshot = db.snapshot();
         let direction = if rng.chance(1, 2) { Direction::Forward } else { Direction::Backward };
@@ -200,7 +197,7 @@ impl Ledger {
     }
 
     /// Increments a counter with a conditional write, which fails if another task got there first.
-    async fn count(&self, db: &Db<World>, which: usize, rng: &mut Rng) -> Result<(), String> {
+    async fn count(&self, db: &Db, which: usize, rng: &mut Rng) -> Result<(), String> {
         let name = counter(which);
         let there = within(db.get(name.as_bytes()), "a get").await?;
         let there = there.map_err(|error| format!("a get failed: {error}"))?;
@@ -220,7 +217,7 @@ impl Ledger {
     }
 
     /// With no writers running, checks that the database matches the acknowledged writes exactly.
-    pub(super) async fn check_at_rest(&self, db: &Db<World>) -> Result<(), String> {
+    pub(super) async fn check_at_rest(&self, db: &Db) -> Result<(), String> {
         let found = changes(db, &db.snapshot(), Direction::Forward).await?;
         for (pair, register) in self.pairs.iter().enumerate() {
             let last = register.least();
@@ -252,11 +249,7 @@ impl Ledger {
 }
 
 /// The number of every key in a snapshot.
-async fn changes(
-    db: &Db<World>,
-    snapshot: &engine::Snapshot,
-    direction: Direction,
-) -> Result<BTreeMap<Bytes, u64>, String> {
+async fn changes(db: &Db, snapshot: &engine::Snapshot, direction: Direction) -> Result<BTreeMap<Bytes, u64>, String> {
     let told = |error: Error| format!("a scan failed: {error}");
     let all = (Bound::Unbounded, Bound::Unbounded);
     let (mut found, mut iteration) = (BTreeMap::new(), db.iterate(all, direction, snapshot).map_err(told)?);

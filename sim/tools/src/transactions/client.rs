@@ -32,7 +32,7 @@ const CLEARS_ONE_IN: u64 = 3;
 /// One client, for one lifetime of the engine process.
 pub(super) struct Client<W: World> {
     pub(super) world: W,
-    pub(super) db: Db<W>,
+    pub(super) db: Db,
     pub(super) plan: std::sync::Arc<Plan>,
     pub(super) record: Record,
     pub(super) rng: Rng,
@@ -106,7 +106,7 @@ impl<W: World> Client<W> {
         self.commit(transaction).await
     }
 
-    async fn write(&mut self, begun: Begun, place: Place, transaction: &mut Transaction<W>) -> Result<(), Unread> {
+    async fn write(&mut self, begun: Begun, place: Place, transaction: &mut Transaction) -> Result<(), Unread> {
         let value = self.record.value();
         let is_blind = self.plan.model == TransactionModel::RwRegister && place.layout == Layout::Whole;
         let object = if is_blind { Object::default() } else { place.read(transaction, &mut self.rng).await? };
@@ -120,7 +120,7 @@ impl<W: World> Client<W> {
         Ok(())
     }
 
-    async fn commit(&mut self, transaction: Transaction<W>) -> Result<Ended, Unread> {
+    async fn commit(&mut self, transaction: Transaction) -> Result<Ended, Unread> {
         let patience = self.rng.chance(1, GIVE_UP_ONE_IN).then(|| self.rng.below(12));
         match in_turns(transaction.commit(), patience).await {
             None => Ok(Ended::GivenUp),

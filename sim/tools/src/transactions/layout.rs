@@ -13,7 +13,7 @@
 use std::ops::Bound;
 
 use bytes::Bytes;
-use engine::world::{Rng, World};
+use engine::world::Rng;
 use engine::{Batch, Db, Error, Expected, Sequence, Transaction};
 use serde::Serialize;
 
@@ -124,11 +124,7 @@ pub(super) struct Place {
 
 impl Place {
     /// Reads the object in a transaction, by gets or by a scan.
-    pub(super) async fn read<W: World>(
-        self,
-        transaction: &mut Transaction<W>,
-        rng: &mut Rng,
-    ) -> Result<Object, Unread> {
+    pub(super) async fn read(self, transaction: &mut Transaction, rng: &mut Rng) -> Result<Object, Unread> {
         let key = self.key;
         let mut rows: Vec<(Bytes, Bytes)> = Vec::new();
         match self.layout {
@@ -172,7 +168,7 @@ impl Place {
     }
 
     /// Reads a single-row object outside a transaction.
-    pub(super) async fn read_alone<W: World>(self, db: &Db<W>) -> Result<Object, Unread> {
+    pub(super) async fn read_alone(self, db: &Db) -> Result<Object, Unread> {
         let name = whole(self.key);
         let found = db.get(name.as_bytes()).await?;
         self.object(found.map(|entry| (Bytes::from(name), entry.value)).into_iter().collect())
@@ -187,7 +183,7 @@ impl Place {
     }
 
     /// Appends a value to the list that was read.
-    pub(super) fn append<W: World>(self, object: &Object, value: u64, transaction: &mut Transaction<W>, rng: &mut Rng) {
+    pub(super) fn append(self, object: &Object, value: u64, transaction: &mut Transaction, rng: &mut Rng) {
         match self.layout {
             Layout::Rows => {
                 let last = object.rows.last().and_then(|(name, _)| {
@@ -204,13 +200,7 @@ impl Place {
     }
 
     /// Replaces the contents of `object` with `values`.
-    pub(super) fn write<W: World>(
-        self,
-        object: &Object,
-        values: &[u64],
-        transaction: &mut Transaction<W>,
-        rng: &mut Rng,
-    ) {
+    pub(super) fn write(self, object: &Object, values: &[u64], transaction: &mut Transaction, rng: &mut Rng) {
         if self.layout == Layout::Whole {
             return transaction.put(whole(self.key), spell(values));
         }
@@ -231,7 +221,7 @@ impl Place {
     }
 
     /// Merges all rows of a list into its last row, without changing the list.
-    pub(super) fn join<W: World>(self, object: &Object, transaction: &mut Transaction<W>) {
+    pub(super) fn join(self, object: &Object, transaction: &mut Transaction) {
         if let (Layout::Rows, [others @ .., (last, _)]) = (self.layout, &object.rows[..]) {
             others.iter().for_each(|(name, _)| transaction.delete(name));
             transaction.put(last, spell(&object.values));
@@ -239,7 +229,7 @@ impl Place {
     }
 
     /// Looks for the object on both shelves, outside a transaction. Returns the row's key, its sequence number and the object.
-    pub(super) async fn look<W: World>(self, db: &Db<W>) -> Result<Option<(Bytes, Sequence, Object)>, Unread> {
+    pub(super) async fn look(self, db: &Db) -> Result<Option<(Bytes, Sequence, Object)>, Unread> {
         for shelf in 0..SHELVES.len() {
             let name = on_shelf(shelf, self.key);
             if let Some(entry) = db.get(&name).await? {
@@ -251,15 +241,15 @@ impl Place {
     }
 
     /// A blind write outside a transaction.
-    pub(super) async fn write_alone<W: World>(self, db: &Db<W>, value: u64) -> Result<(), Error> {
+    pub(super) async fn write_alone(self, db: &Db, value: u64) -> Result<(), Error> {
         db.put(whole(self.key), value.to_string()).await.map(drop)
     }
 
     /// Atomically writes this key and the following ones, provided that the `looked_at` row is unchanged. The keys move from that
     /// row's shelf to the other.
-    pub(super) async fn clear_and_write<W: World>(
+    pub(super) async fn clear_and_write(
         self,
-        db: &Db<W>,
+        db: &Db,
         values: &[u64],
         looked_at: Option<(Bytes, Sequence)>,
         rng: &mut Rng,

@@ -82,7 +82,7 @@ async fn live(world: SoloWorld, plan: Arc<Plan>, number: usize, record: Record) 
 }
 
 /// Flushes and compacts at random times, so that old versions and tombstones are dropped as early as possible.
-async fn keep_up<W: World>(world: W, db: Db<W>, mut rng: Rng) {
+async fn keep_up<W: World>(world: W, db: Db, mut rng: Rng) {
     loop {
         turns(rng.below(60)).await;
         let clock = world.clock();

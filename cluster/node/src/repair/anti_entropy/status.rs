@@ -11,7 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::{Batch, Db, ScanLimits};
-use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Instant, Limit, World};
+use stormglass_world::{AnyClusterWorld, Clock, Instant, Limit, World};
 use tokio::sync::Notify;
 
 use crate::coordinator::Coordinator;
@@ -179,7 +179,7 @@ impl Repairs {
     }
 
     /// Loads the saved results, best effort.
-    pub(super) async fn load(&self, world: &AnyClusterWorld, db: &Db<AnyWorld>) {
+    pub(super) async fn load(&self, world: &AnyClusterWorld, db: &Db) {
         self.state().unvisited_since_micros = Some(world.clock().wall().micros);
         let records = (Bound::Included(system_key(NAME)), Bound::Excluded(system_key(BEHIND)));
         let limits = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
@@ -190,7 +190,7 @@ impl Repairs {
     }
 
     /// Saves the results if `KEPT_EVERY` has elapsed.
-    pub(super) async fn keep(&self, world: &AnyClusterWorld, db: &Db<AnyWorld>) {
+    pub(super) async fn keep(&self, world: &AnyClusterWorld, db: &Db) {
         let now = world.clock().now();
         let records: Vec<Vec<u8>> = {
             let mut state = self.state();

@@ -17,7 +17,7 @@ use std::sync::OnceLock;
 
 use bytes::Bytes;
 use engine::{Db, Sequence};
-use stormglass_world::{AnyWorld, invariant, observer};
+use stormglass_world::{invariant, observer};
 
 use self::holders::Holders;
 pub use self::proposals::expect_durable_votes;
@@ -39,7 +39,7 @@ pub fn watch_rows(watcher: RowWatcher) {
 }
 
 /// Has every write of a node's engine checked, and its rows counted among the [`Holders`].
-pub(super) fn watch_writes(db: &Db<AnyWorld>, node: NodeId) {
+pub(super) fn watch_writes(db: &Db, node: NodeId) {
     let (Some((shadow, _)), Some(holders)) = (db.shadow(), observer::of_run::<Holders>()) else { return };
     holders.register(node, shadow);
     let row_watcher = observer::of_run::<OnceLock<RowWatcher>>().unwrap_or_default();

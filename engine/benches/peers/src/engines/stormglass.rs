@@ -14,7 +14,7 @@ use crate::settings::{BLOCK_BYTES, Compression, Durability, FILTER_BITS, MEMTABL
 
 /// Our engine, open.
 pub(super) struct Stormglass {
-    database: BlockingDb<RealWorld>,
+    database: BlockingDb,
 }
 
 /// How it is set up.

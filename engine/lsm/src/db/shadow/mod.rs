@@ -28,7 +28,6 @@ use super::keyspace::{Keyspace, internal_key};
 use crate::Sequence;
 use crate::format::operation::OperationRef;
 use crate::limits::KEYSPACE_BYTES;
-use crate::world::World;
 
 /// Of a larger value, only the hash is kept.
 const VALUE_BYTES_KEPT: usize = 8 << 10;
@@ -217,7 +216,7 @@ impl Shadow {
     }
 }
 
-impl<W: World> Db<W> {
+impl Db {
     /// Its shadow, and the sequence that reads see now; `None` in production.
     #[doc(hidden)]
     #[inline]

@@ -23,7 +23,7 @@ use super::super::setup::DATA;
 use super::{Calm, Outcome, SECOND};
 use crate::fault::dice::one_of;
 use crate::scenario::Durability;
-use crate::world::{Hit, Latency, MessageKind, NetworkRule, NetworkVerdict, NodeWorld};
+use crate::world::{Hit, Latency, MessageKind, NetworkRule, NetworkVerdict};
 
 /// In the order in which they run: the last two leave the cluster unfit for others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -113,7 +113,7 @@ struct Drilled<'c, 'r> {
 }
 
 /// A record that a node keeps for itself; `None` if it is missing or unreadable.
-async fn system_record(node: &Node<NodeWorld>, name: &str) -> Option<Bytes> {
+async fn system_record(node: &Node, name: &str) -> Option<Bytes> {
     Some(node.engine().get(&[&[0; 6], name.as_bytes()].concat()).await.ok()??.value)
 }
 

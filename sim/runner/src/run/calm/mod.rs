@@ -17,7 +17,7 @@ use super::models::{self, Findings, Session, TIMEOUT};
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::run::verdict;
 use crate::scenario::Scenario;
-use crate::world::{DiskSettings, Latency, LinkSettings, NodeWorld, Simulator};
+use crate::world::{DiskSettings, Latency, LinkSettings, Simulator};
 
 const SECOND: u64 = 1_000_000;
 
@@ -108,7 +108,7 @@ impl Calm<'_> {
         Ok(())
     }
 
-    fn node(&self, node: NodeId) -> Outcome<Arc<Node<NodeWorld>>> {
+    fn node(&self, node: NodeId) -> Outcome<Arc<Node>> {
         Ok(self.cluster.member(node).serving().ok_or_else(|| format!("{node} does not serve"))?)
     }
 

@@ -13,7 +13,6 @@ use cluster::node::Node;
 
 use super::{Drill, SECOND, Step, TIMEOUT};
 use crate::fault::dice::one_of;
-use crate::world::NodeWorld;
 
 const CONFLICTS: [Conflict; 3] = [Conflict::Lww, Conflict::Siblings, Conflict::Linearizable];
 
@@ -56,7 +55,7 @@ impl Drill<'_> {
         }
     }
 
-    pub(super) async fn write_through(&mut self, node: Option<Arc<Node<NodeWorld>>>, count: usize) {
+    pub(super) async fn write_through(&mut self, node: Option<Arc<Node>>, count: usize) {
         let Some(node) = node else { return };
         for _ in 0..count {
             let Some((keyspace, conflict)) = self.obligations.any_keyspace(&mut self.rng) else { return };

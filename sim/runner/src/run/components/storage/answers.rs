@@ -10,20 +10,19 @@ use engine::{Change, ChangeKind, Db, Keyspace, Sequence, Statistics};
 
 use super::Storage;
 use super::draw::parts_of;
-use crate::world::NodeWorld;
 
 /// The sequence that reads see now.
-pub(super) fn published(db: &Db<NodeWorld>) -> Sequence {
+pub(super) fn published(db: &Db) -> Sequence {
     db.shadow().map_or(Sequence(0), |(_, published)| published)
 }
 
 /// A key's value in the default keyspace; `None` if that is not known.
-fn written(db: &Db<NodeWorld>, key: &[u8], at: Sequence) -> Option<Option<Bytes>> {
+fn written(db: &Db, key: &[u8], at: Sequence) -> Option<Option<Bytes>> {
     db.shadow().filter(|_| db.own_keyspace() == Keyspace::DEFAULT)?.0.value(key, at)
 }
 
 /// The entries of the default keyspace that never expire.
-fn lasting(db: &Db<NodeWorld>, at: Sequence) -> Option<Vec<(Bytes, Bytes)>> {
+fn lasting(db: &Db, at: Sequence) -> Option<Vec<(Bytes, Bytes)>> {
     let entries = db.shadow()?.0.entries(&[], &[], at)?;
     Some(entries.into_iter().filter(|(_, value)| never_expires(value)).collect())
 }
@@ -37,26 +36,21 @@ fn require(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), String
 }
 
 /// A write was acknowledged at `Durability::Always`.
-pub(super) fn check_durable(db: &Db<NodeWorld>, sequence: Sequence) {
+pub(super) fn check_durable(db: &Db, sequence: Sequence) {
     let Some((shadow, _)) = db.shadow() else { return };
     invariant("an engine's acknowledged write is durable", || {
         require(shadow.promised() >= sequence, || format!("write {} has not been synced", sequence.0))
     });
 }
 
-pub(super) fn check_visible(db: &Db<NodeWorld>, sequence: Sequence) {
+pub(super) fn check_visible(db: &Db, sequence: Sequence) {
     invariant("an engine's acknowledged write can be read", || {
         require(db.snapshot().sequence() >= sequence, || format!("a new snapshot lacks write {}", sequence.0))
     });
 }
 
 /// A transaction that began at `began` has committed one write at `committed`, although it depends on `range`.
-pub(super) fn check_isolated(
-    db: &Db<NodeWorld>,
-    range: &(Bound<Bytes>, Bound<Bytes>),
-    began: Sequence,
-    committed: Sequence,
-) {
+pub(super) fn check_isolated(db: &Db, range: &(Bound<Bytes>, Bound<Bytes>), began: Sequence, committed: Sequence) {
     let (Some(then), Some(now)) = (lasting(db, began), lasting(db, Sequence(committed.0 - 1))) else { return };
     invariant("an engine's transaction commits only without a conflict", || {
         // A key that was written or deleted meanwhile. An expired value and a deletion may leave no trace.
@@ -71,7 +65,7 @@ pub(super) fn check_isolated(
 
 /// A transaction that began at `began`, and has made one write, has scanned `range`.
 pub(super) fn check_own_scan(
-    db: &Db<NodeWorld>,
+    db: &Db,
     began: Sequence,
     range: &(Bound<Bytes>, Bound<Bytes>),
     (key, value): (Bytes, Option<Bytes>),
@@ -103,7 +97,7 @@ pub(super) fn check_statistics(opened: &Statistics, closed: &Statistics) {
 }
 
 /// A paged scan, a checkpoint or a restored backup of sequence `at` has these entries that never expire.
-pub(super) fn check_copy(db: &Db<NodeWorld>, at: Sequence, found: &[(Bytes, Bytes)]) {
+pub(super) fn check_copy(db: &Db, at: Sequence, found: &[(Bytes, Bytes)]) {
     let Some(expected) = lasting(db, at) else { return };
     invariant("a paged scan or a copy of an engine has all that was written", || {
         let differs = expected.iter().chain(found).find(|entry| expected.contains(entry) != found.contains(entry));
@@ -121,7 +115,7 @@ pub(super) fn check_position(before: Sequence, count: usize, after: Sequence) {
 }
 
 /// A change stream at `position` has returned `changes`, in a call that began when `last` was published.
-pub(super) fn check_changes(db: &Db<NodeWorld>, position: Sequence, last: Sequence, changes: &[Change]) {
+pub(super) fn check_changes(db: &Db, position: Sequence, last: Sequence, changes: &[Change]) {
     invariant("an engine's change stream has every write, in order", || {
         require(!changes.is_empty() || position > last, || format!("it ends before write {}", position.0))?;
         changes.iter().zip(position.0..).try_for_each(|(change, sequence)| {
@@ -146,14 +140,7 @@ impl Storage {
     }
 
     /// A read at sequence `at` has judged expiry at some time in `wall`, and has found `found`.
-    pub(super) fn check_read(
-        &self,
-        db: &Db<NodeWorld>,
-        key: &[u8],
-        at: Sequence,
-        wall: Range<u64>,
-        found: Option<&Bytes>,
-    ) {
+    pub(super) fn check_read(&self, db: &Db, key: &[u8], at: Sequence, wall: Range<u64>, found: Option<&Bytes>) {
         found.into_iter().for_each(|value| self.check_not_rejected(value));
         let Some(expected) = written(db, key, at) else { return };
         invariant("an engine's value is read until it expires", || {

@@ -64,19 +64,19 @@ pub(super) struct Client {
     storage: Arc<Storage>,
     world: NodeWorld,
     /// The default keyspace, and the one in use.
-    whole: Db<NodeWorld>,
-    db: Db<NodeWorld>,
+    whole: Db,
+    db: Db,
     durability: Durability,
     rng: Rng,
     /// Each with the wall-clock time at which it was taken.
     snapshots: Vec<(Arc<Snapshot>, Range<u64>)>,
-    stream: Option<Changes<NodeWorld>>,
+    stream: Option<Changes>,
     /// The number of a backup that it has made.
     backup: Option<u32>,
 }
 
 impl Client {
-    pub(super) fn new(storage: Arc<Storage>, world: NodeWorld, db: Db<NodeWorld>, durability: Durability) -> Self {
+    pub(super) fn new(storage: Arc<Storage>, world: NodeWorld, db: Db, durability: Durability) -> Self {
         let rng = storage.rng();
         Self {
             storage,

@@ -160,7 +160,7 @@ impl Storage {
     }
 
     /// With no further call, the engine must sync what it has acknowledged.
-    async fn wait_for_interval(&self, world: &NodeWorld, db: &Db<NodeWorld>) {
+    async fn wait_for_interval(&self, world: &NodeWorld, db: &Db) {
         let written = answers::published(db);
         let mut pause = RETRY;
         loop {
@@ -176,14 +176,14 @@ impl Storage {
         }
     }
 
-    async fn close(&self, db: &Db<NodeWorld>) -> Result<(), Error> {
+    async fn close(&self, db: &Db) -> Result<(), Error> {
         let written = answers::published(db);
         db.close().await?;
         self.check_survives(written, "close");
         Ok(())
     }
 
-    async fn open(&self, world: &NodeWorld, options: Options) -> Result<Db<NodeWorld>, Error> {
+    async fn open(&self, world: &NodeWorld, options: Options) -> Result<Db, Error> {
         let (db, recovery) = Db::open(world.clone(), Path::new(DIRECTORY), options).await?;
         self.check_survives(recovery.sequence, "open");
         Ok(db)
