@@ -64,7 +64,6 @@ pub fn write_page(directory: &Path, facts: &RunFacts, detail: &RunDetail) -> Res
 }
 
 /// The same, with a section about the load.
-#[doc(hidden)]
 pub fn write_page_with_load(
     directory: &Path,
     facts: &RunFacts,

@@ -28,9 +28,6 @@
 //! This crate checks nothing: verdicts are inputs. It uses no clock and no randomness, so the same input gives the same bytes. Charts use
 //! floating point, but no decision of the simulator depends on them.
 
-#![warn(missing_docs, unreachable_pub)]
-
-#[doc(hidden)]
 pub mod advice;
 pub mod amplification;
 mod band;
@@ -44,7 +41,6 @@ pub mod explanation;
 pub mod facts;
 mod files;
 pub mod history;
-#[doc(hidden)]
 pub mod load;
 mod markdown;
 mod numbers;

@@ -16,7 +16,6 @@
 pub use stormglass_check::{history, journal};
 pub use stormglass_harness::fault;
 pub use stormglass_runner::{check, run, scenario, swarm, workload, world};
-#[doc(hidden)]
 pub use stormglass_tools::explain;
 pub use stormglass_tools::{
     amplify, campaign, cap, consensus, crash, quantity, real, replica_sets, syscalls, threads, transactions,

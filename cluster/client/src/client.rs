@@ -105,7 +105,6 @@ impl Client {
     }
 
     /// A requester with this client's connections, keyspace and session.
-    #[doc(hidden)]
     pub fn requester(&self) -> Requester {
         let session = self.keyspace.session.clone();
         let requester = match &self.transport {

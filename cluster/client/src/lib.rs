@@ -21,10 +21,11 @@
 //!   requester        builds requests, routes them and reads their replies
 //! ```
 
+#![warn(missing_docs)]
+
 mod builder;
 pub mod calls;
 mod client;
-#[doc(hidden)]
 pub mod requester;
 mod seeds;
 mod stream;

@@ -16,7 +16,6 @@
 //!
 //! Exit codes: 0 success; 1 a check failed or the key has no value; 2 invalid input or usage; 3 environment failure; 4 outcome unknown.
 
-#![doc(hidden)]
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,

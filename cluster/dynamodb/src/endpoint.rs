@@ -73,7 +73,6 @@ impl Endpoint {
     }
 
     /// Like [`Endpoint::serve`], on any store.
-    #[doc(hidden)]
     pub fn serve_from<'a>(&'a self, store: &'a dyn Store, target: &'a str, body: &'a [u8]) -> BoxFuture<'a, Response> {
         self.answer(self.call(store), target, body)
     }
@@ -118,7 +117,6 @@ impl Endpoint {
     }
 
     /// Like [`Endpoint::sweep`], on any store.
-    #[doc(hidden)]
     pub fn sweep_from<'a>(&'a self, store: &'a dyn Store) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             for name in store.table_names() {

@@ -16,7 +16,6 @@ mod capacity;
 mod endpoint;
 mod operations;
 mod partiql;
-#[doc(hidden)]
 pub mod store;
 mod table;
 

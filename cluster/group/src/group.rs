@@ -227,19 +227,16 @@ impl Group {
     }
 
     /// While the result lives, the storage engine holds no part of a write.
-    #[doc(hidden)]
     pub async fn hold_split_writes(&self) -> tokio::sync::MutexGuard<'_, ()> {
         self.shared.between_batches.lock().await
     }
 
     /// The storage engine that holds the metadata.
-    #[doc(hidden)]
     pub fn db(&self) -> &Db {
         &self.shared.db
     }
 
     /// Whether the member has stopped because it could not write, which reopening the node can cure.
-    #[doc(hidden)]
     pub fn has_disk_failed(&self) -> bool {
         self.shared.has_disk_failed.load(Ordering::Acquire)
     }
@@ -250,7 +247,6 @@ impl Group {
     }
 
     /// Waits until this node knows the placement of `epoch`, or of a newer one.
-    #[doc(hidden)]
     pub async fn knows_epoch(&self, epoch: u64) {
         loop {
             let mut rung = pin!(self.shared.placement_bell.notified());
@@ -262,19 +258,16 @@ impl Group {
         }
     }
 
-    #[doc(hidden)]
     pub fn keyspaces(&self) -> Arc<Keyspaces> {
         self.shared.keyspaces.load_full()
     }
 
     /// The principals, at least as of the applied index of an earlier [`Self::view`].
-    #[doc(hidden)]
     pub fn principals(&self) -> Arc<Principals> {
         self.shared.principals.load_full()
     }
 
     /// Waits until the keyspaces differ from `since`.
-    #[doc(hidden)]
     pub async fn keyspaces_changed(&self, since: &Arc<Keyspaces>) {
         loop {
             let mut rung = pin!(self.shared.keyspaces_bell.notified());
@@ -288,7 +281,6 @@ impl Group {
 
     /// Looks up a keyspace and its kind. An unknown name is read from the leader, so that a client can use a keyspace on any
     /// node right after creating it.
-    #[doc(hidden)]
     pub async fn keyspace(&self, name: &str, number: (u64, u64), timeout: Duration) -> Result<(Keyspace, Kind), Error> {
         let known = self.keyspaces();
         if let Some(keyspace) = known.get(name) {
@@ -329,7 +321,6 @@ impl Group {
 
     /// Fetches the placement because `from` is in a newer epoch, unless a fetch is already in flight. The leader is asked first, since
     /// the metadata of `from` may have diverged.
-    #[doc(hidden)]
     pub fn learn_placement(&self, from: NodeId) -> Option<impl Future<Output = ()> + Send + use<>> {
         if self.shared.is_learning.swap(true, Ordering::Relaxed) {
             return None;
@@ -364,14 +355,12 @@ impl Group {
     }
 
     /// Adopts a placement of this node's cluster if it is newer than the current one.
-    #[doc(hidden)]
     pub fn adopt_placement(&self, placement: Placement) {
         self.shared.advance(placement);
     }
 
     /// Persists all metadata committed so far, before a backup copies the disk. If no quorum answers in time, persists what this
     /// node has applied.
-    #[doc(hidden)]
     pub async fn persist_committed(&self, patience: Duration) {
         let clock = self.shared.world.clock();
         let deadline = clock.now() + patience;
@@ -405,7 +394,6 @@ impl Group {
         self.deliver_raft(from, message, wire::Acknowledgements::default());
     }
 
-    #[doc(hidden)]
     pub fn deliver_raft(&self, from: NodeId, message: Box<GroupMessage>, disks: wire::Acknowledgements) {
         let _ = self.shared.inbox.try_send(Event::Message(from, message, disks));
     }
@@ -415,20 +403,17 @@ impl Group {
         self.deliver_identity(from, identity, wire::Responder::default());
     }
 
-    #[doc(hidden)]
     pub fn deliver_identity(&self, from: NodeId, identity: wire::IdentityReply, responder: wire::Responder) {
         let _ = self.shared.inbox.try_send(Event::Identity(from, identity, responder));
     }
 
     /// Supplies the addresses from the configuration file, including this node's own.
-    #[doc(hidden)]
     pub fn read_addresses(&self, addresses: BTreeMap<NodeId, String>) {
         let _ = self.shared.inbox.try_send(Event::Addresses(addresses));
         self.shared.addresses_sent.fetch_add(1, Ordering::AcqRel);
     }
 
     /// Makes this node's configured address replace the one in the metadata, whatever that is.
-    #[doc(hidden)]
     pub fn advertise(&self) {
         self.shared.is_advertised.store(true, Ordering::Release);
         let _ = self.shared.inbox.try_send(Event::Advertise);
@@ -436,19 +421,16 @@ impl Group {
     }
 
     /// Whether [`Self::advertise`] was called.
-    #[doc(hidden)]
     pub fn is_advertised(&self) -> bool {
         self.shared.is_advertised.load(Ordering::Acquire)
     }
 
     /// The current listen address and the one in the metadata, if the node has moved.
-    #[doc(hidden)]
     pub fn moved(&self) -> Option<Arc<(String, String)>> {
         self.shared.moved.load_full()
     }
 
     /// The current incarnation number of this node's disk.
-    #[doc(hidden)]
     pub fn starts(&self) -> u64 {
         self.shared.starts.load(Ordering::Acquire)
     }
@@ -459,19 +441,16 @@ impl Group {
     }
 
     /// Whether this node started from a restored backup, so that the placement on its disk cannot be trusted.
-    #[doc(hidden)]
     pub fn is_restored(&self) -> bool {
         self.shared.is_restored
     }
 
     /// Whether a configuration file or a backup lists the nodes of this node's cluster.
-    #[doc(hidden)]
     pub fn has_file(&self) -> bool {
         self.shared.is_restored || self.shared.has_file.load(Ordering::Acquire)
     }
 
     /// Why a node with a configuration file has no cluster yet.
-    #[doc(hidden)]
     pub fn waits_for(&self) -> Option<Arc<String>> {
         self.shared.waits_for.load_full()
     }
@@ -496,7 +475,6 @@ impl Group {
     }
 
     /// Executes a client request, forwarding it to the leader if needed. `number` is the client id and sequence number.
-    #[doc(hidden)]
     pub fn execute(
         &self,
         request: Request,

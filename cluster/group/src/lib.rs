@@ -18,17 +18,13 @@ mod group;
 mod listened;
 mod member;
 mod move_pacing;
-#[doc(hidden)]
 pub mod sampling;
 mod steps;
 mod store;
-#[doc(hidden)]
 pub mod swim;
-#[doc(hidden)]
 pub mod transfer;
 pub mod upgrade;
 mod voters;
-#[doc(hidden)]
 pub mod witness;
 
 pub use group::{Group, View};

@@ -51,7 +51,6 @@ impl Listened {
 }
 
 /// Whether `host:port` stands for all interfaces of the machine that binds it, as `0.0.0.0:7101` does.
-#[doc(hidden)]
 pub fn is_wildcard(address: &str) -> bool {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
     host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified())

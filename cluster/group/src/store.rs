@@ -34,7 +34,6 @@ use super::listened::Listened;
 use super::steps::{PIECE_BYTES, Steps};
 
 /// The subdirectory of the node's data directory.
-#[doc(hidden)]
 pub const FOLDER: &str = "metadata";
 
 /// The engine's memory budget. It fits all of the metadata and most of the log.
@@ -124,7 +123,6 @@ fn options() -> Options {
 
 /// Marks a store as restored from a backup. It gets a new disk id, and its log and vote no longer count.
 /// `backup` is the id in the manifest of the cluster backup, or 0.
-#[doc(hidden)]
 pub async fn mark_restored(
     world: AnyWorld,
     folder: &Path,

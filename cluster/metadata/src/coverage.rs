@@ -34,7 +34,6 @@ pub struct Coverage {
 
 impl Coverage {
     /// The coverage of all keyspaces.
-    #[doc(hidden)]
     pub fn of_cluster(
         placement: &Placement,
         keyspaces: &Keyspaces,

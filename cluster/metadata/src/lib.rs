@@ -7,7 +7,6 @@
 //!   feature       what the newest cluster version adds   log_position  the end of a Raft log
 //! ```
 
-#[doc(hidden)]
 pub mod coverage;
 mod feature;
 mod log_position;

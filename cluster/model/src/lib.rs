@@ -12,15 +12,11 @@
 pub mod access;
 pub mod cells;
 pub mod documents;
-#[doc(hidden)]
 pub mod gc_clock;
-#[doc(hidden)]
 pub mod internal_keys;
 pub mod items;
 pub mod limits;
-#[doc(hidden)]
 pub mod order;
 pub mod outcome;
-#[doc(hidden)]
 pub mod tables;
 pub mod versioning;

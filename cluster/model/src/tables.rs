@@ -44,7 +44,6 @@ impl KeyAttribute {
     }
 
     /// Its JSON pointer in DynamoDB's notation of an item, such as `/customer/S`.
-    #[doc(hidden)]
     pub fn path(&self) -> String {
         format!("/{}/{}", self.name.replace('~', "~0").replace('/', "~1"), self.kind)
     }

@@ -20,7 +20,6 @@ mod manifest;
 mod service;
 mod store;
 
-#[doc(hidden)]
 pub use self::driver::{ClusterBackup, back_up_cluster};
 pub use self::service::{Backups, usual_folder};
 use std::path::Path;

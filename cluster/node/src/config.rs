@@ -375,7 +375,6 @@ pub fn parse_cluster_id(text: &str) -> Result<u64, String> {
 }
 
 /// Reads a number of keys or operations, such as `1000`, `10k` or `1.5M`.
-#[doc(hidden)]
 pub fn parse_count(text: &str) -> Result<u64, String> {
     let number = text.trim().trim_end_matches("/s").strip_suffix(['B', 'b']).map(str::trim_end);
     match number.filter(|number| number.ends_with(|letter: char| letter.is_ascii_digit())) {
@@ -404,7 +403,6 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
 }
 
 /// Checks the form of a `host:port`.
-#[doc(hidden)]
 pub fn check_address(address: &str) -> Result<(), String> {
     let is_host = |host: &str| {
         !host.is_empty() && !host.contains(|letter: char| letter.is_whitespace() || "/@,*".contains(letter))

@@ -23,8 +23,6 @@
 //!
 //! Only `world::real` uses real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
 
-#![warn(missing_docs, unreachable_pub)]
-
 pub mod backup;
 pub mod config;
 mod context;
@@ -36,9 +34,7 @@ mod feed;
 mod flow;
 mod healing;
 mod hints;
-#[doc(hidden)]
 pub mod interceptor;
-#[doc(hidden)]
 pub mod key_locks;
 mod kinds;
 pub mod metadata;

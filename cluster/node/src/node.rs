@@ -112,7 +112,6 @@ impl Node {
     }
 
     /// Opens a node whose configuration lists the members. A new cluster begins with these zones, and at most at this cluster version.
-    #[doc(hidden)]
     pub async fn start_at_version<W: ClusterWorld>(
         world: W,
         config: NodeConfig,
@@ -132,7 +131,6 @@ impl Node {
     }
 
     /// The owner of this node's backup folder, for the retention.
-    #[doc(hidden)]
     pub fn backups(&self) -> &crate::backup::Backups {
         &self.parts.service.handlers.backups
     }
@@ -169,7 +167,6 @@ impl Node {
     }
 
     /// Shows every request and worker to a simulator. Call before [`Node::serve`].
-    #[doc(hidden)]
     pub fn intercept(&self, interceptor: Box<dyn Interceptor>) {
         self.context().interceptor.get_or_init(|| interceptor);
     }
@@ -180,7 +177,6 @@ impl Node {
     }
 
     /// The requests of clients and of other nodes that hold a slot.
-    #[doc(hidden)]
     pub fn requests_in_progress(&self) -> usize {
         self.parts.admission.in_progress()
     }

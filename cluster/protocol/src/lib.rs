@@ -9,9 +9,7 @@
 //! ```
 
 pub mod api;
-#[doc(hidden)]
 pub mod message;
 pub mod network;
-#[doc(hidden)]
 pub mod rpc;
 pub mod wire;

@@ -232,7 +232,6 @@ impl Machine {
     }
 
     /// Ends the election timeout at once.
-    #[doc(hidden)]
     pub fn time_out(&mut self) -> Outputs {
         if !self.is_leader() {
             self.pre_campaign();

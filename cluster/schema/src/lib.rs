@@ -13,8 +13,6 @@
 //! `jsonschema` is generic and large, so this package compiles it apart from the node. It is not a stable API: use
 //! `cluster::documents::Schema`.
 
-#![doc(hidden)]
-
 mod graph;
 mod meter;
 mod patterns;

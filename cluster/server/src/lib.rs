@@ -21,7 +21,6 @@ pub mod archive;
 pub mod diagnostics;
 mod error;
 pub mod http;
-#[doc(hidden)]
 pub mod local;
 pub mod members;
 mod metrics;

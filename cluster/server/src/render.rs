@@ -29,7 +29,6 @@ pub fn token_text(position: &[u8]) -> String {
 }
 
 /// Milliseconds since 1970, which may be negative, as an RFC 3339 timestamp; `None` beyond the year 9999.
-#[doc(hidden)]
 pub fn date_text(millis: i64) -> Option<String> {
     jiff::Timestamp::from_millisecond(millis).ok().map(|time| time.to_string())
 }

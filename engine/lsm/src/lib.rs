@@ -48,7 +48,7 @@
 //! whether its tail is torn or corrupt. Up to here nothing is modified. `db::open` then sets the torn tail aside, starts a new segment
 //! and a new manifest, and removes unreferenced files.
 
-#![warn(missing_docs, unreachable_pub)]
+#![warn(missing_docs)]
 
 pub mod backup;
 pub mod blocking;
@@ -61,13 +61,11 @@ mod erased;
 mod error;
 mod format;
 #[cfg(feature = "fuzzing")]
-#[doc(hidden)]
 pub mod fuzzing;
 #[cfg(test)]
 #[cfg(not(feature = "fuzzing"))]
 pub mod fuzzing;
 pub mod inspect;
-#[doc(hidden)]
 pub mod latencies;
 pub mod limits;
 mod memtable;

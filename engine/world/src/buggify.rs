@@ -91,7 +91,6 @@ impl Buggify {
     }
 
     /// Lets no site fire from now on. For the simulator.
-    #[doc(hidden)]
     pub fn stop(&self) {
         if let Some(sites) = &self.sites {
             sites.is_stopped.store(true, Ordering::Relaxed);
@@ -99,7 +98,6 @@ impl Buggify {
     }
 
     /// Whether sites with a lasting effect must end it.
-    #[doc(hidden)]
     pub fn is_stopped(&self) -> bool {
         self.sites.as_ref().is_none_or(|sites| sites.is_stopped.load(Ordering::Relaxed))
     }

@@ -16,12 +16,13 @@
 //! implementation does not compile. Functions take the narrowest trait they need: one that only reads files is
 //! generic over `Disk`, not `World`.
 
+#![warn(missing_docs)]
+
 pub mod any;
 pub mod buggify;
 pub mod clock;
 pub mod contract;
 pub mod disk;
-#[doc(hidden)]
 pub mod failed_jobs;
 pub mod network;
 pub mod observer;
@@ -30,10 +31,8 @@ pub mod quantity;
 #[cfg(any(feature = "real", test))]
 pub mod real;
 pub mod rng;
-#[doc(hidden)]
 pub mod send_queue;
 pub mod tasks;
-#[doc(hidden)]
 pub mod transient;
 
 pub use any::{AnyClusterWorld, AnyWorld};
@@ -41,7 +40,6 @@ pub use buggify::{Buggify, linger};
 pub use clock::{Clock, Instant, WallTime};
 pub use disk::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, FileBirth, Space};
 pub use network::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
-#[doc(hidden)]
 pub use network::{Delivery, Lane};
 pub use observer::{Limit, invariant, probe};
 pub use outcome::Outcome;
@@ -71,7 +69,6 @@ pub trait World: Clone + Send + Sync + 'static {
 
     /// What [`AnyWorld::new`] returns. The default is compiled in each crate that calls it, at that crate's optimisation level. A world that
     /// repeats it is compiled once.
-    #[doc(hidden)]
     fn into_any_world(self) -> AnyWorld {
         AnyWorld::wrap(self)
     }
@@ -86,7 +83,6 @@ pub trait ClusterWorld: World {
     fn network(&self) -> &Self::Network;
 
     /// Like [`World::into_any_world`], for [`AnyClusterWorld::new`].
-    #[doc(hidden)]
     fn into_any_cluster_world(self) -> AnyClusterWorld {
         AnyClusterWorld::wrap(self)
     }

@@ -177,22 +177,18 @@ pub trait Network: Clone + Send + Sync + 'static {
     fn send_at(&self, _node: NodeId, _address: &str, _frame: Bytes) {}
 
     /// Like `send`, with instructions for the send queue.
-    #[doc(hidden)]
     fn send_with(&self, to: Peer, frame: Bytes, _delivery: Delivery) {
         self.send(to, frame);
     }
     /// The bytes of the requests and replies that wait to be sent to a peer.
-    #[doc(hidden)]
     fn queued_bytes(&self, _to: Peer) -> usize {
         0
     }
     /// How many frames the send queues have dropped so far, because they were full or the frame had expired.
-    #[doc(hidden)]
     fn frames_dropped(&self) -> u64 {
         0
     }
     /// A count that rises while parts of a large frame arrive from `node`. It tells a slow link from a silent node.
-    #[doc(hidden)]
     fn partial_reads(&self, _node: NodeId) -> u64 {
         0
     }

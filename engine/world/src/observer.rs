@@ -25,27 +25,29 @@ thread_local! {
 }
 
 /// State that exists only for invariants.
-#[doc(hidden)]
 pub type Ghost = Arc<dyn Any + Send + Sync>;
 
 /// The simulator's side. Paths are on the disk of the process that is running.
-#[doc(hidden)]
 pub trait Observer {
+    /// Counts that the run has reached this probe.
     fn probe(&self, name: &'static str);
     /// The reduced value of a limit; `None` if the run leaves it alone.
     fn limit(&self, name: &'static str, least: u64) -> Option<u64>;
+    /// Fails the run.
     fn violated(&self, invariant: &'static str, detail: String);
     /// The run's value of this name, created at first use.
     fn of_run(&self, name: &'static str, create: fn() -> Ghost) -> Ghost;
     /// The value that belongs to a directory. It is created again once the disk has been replaced or damaged.
     fn of_directory(&self, directory: &Path, create: fn() -> Ghost) -> Ghost;
+    /// Whether no fault has damaged this process's disk unnoticed.
     fn is_disk_sound(&self) -> bool;
+    /// Whether a power loss would keep this file as it is.
     fn is_durable(&self, file: &Path) -> bool;
+    /// Counts one call of the engine.
     fn engine_call(&self) {}
 }
 
 /// Replaces this thread's observer, and returns the previous one. For the simulator.
-#[doc(hidden)]
 pub fn install(observer: Option<Rc<dyn Observer>>) -> Option<Rc<dyn Observer>> {
     IS_USED.store(true, Ordering::Relaxed);
     OBSERVER.replace(observer)

@@ -40,7 +40,6 @@ pub struct CellFigures {
 
 /// A proportion, split by whether the fault affects the coordinator.
 #[derive(Debug, Clone, PartialEq)]
-#[doc(hidden)]
 pub struct BySide {
     /// All coordinators.
     pub all: Option<Share>,

@@ -9,7 +9,6 @@ use crate::numbers::duration;
 
 /// An operation on the key. Times are microseconds since the workload began.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[doc(hidden)]
 pub struct KeyOperation {
     pub key: String,
     pub invoked_micros: u64,
@@ -37,7 +36,6 @@ pub(super) struct Entry {
 
 impl Explanation {
     /// Adds the next operation on the key of the violation.
-    #[doc(hidden)]
     pub fn add_operation(&mut self, operation: KeyOperation) {
         self.history.push(operation);
     }

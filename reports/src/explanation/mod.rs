@@ -14,7 +14,6 @@ use serde::Serialize;
 
 pub use self::causes::Need;
 use self::causes::{Part, ShrunkRun};
-#[doc(hidden)]
 pub use self::history::KeyOperation;
 use crate::facts::{FaultFact, RunFacts};
 

@@ -43,7 +43,6 @@ pub fn run_page_with_replay(facts: &RunFacts, detail: &RunDetail, replay: &str) 
 }
 
 /// The same, with a section about the load.
-#[doc(hidden)]
 pub fn run_page_with_load(
     facts: &RunFacts,
     detail: &RunDetail,

@@ -7,8 +7,6 @@
 //!
 //! Of the modules, there is only `topics`, which describes the topics. Parsing is done by `stormglass_runner::scenario`.
 
-#![warn(missing_docs, unreachable_pub)]
-
 mod topics;
 
 pub use topics::{TOPICS, Topic, topic};

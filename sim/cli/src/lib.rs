@@ -34,7 +34,6 @@ mod run;
 mod selection;
 mod shrink;
 mod signals;
-#[doc(hidden)]
 pub mod sources;
 mod syscalls;
 mod threads;

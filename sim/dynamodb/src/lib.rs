@@ -15,8 +15,6 @@
 //!
 //! The plugins for pytest, Vitest and Jest are in `../python` and `../node`.
 
-#![doc(hidden)]
-
 mod calls;
 mod clock;
 mod endpoints;

@@ -12,7 +12,6 @@ use stormglass_world::{TaskHandle as _, Tasks as _, World as _};
 use tokio::sync::oneshot;
 
 /// Starts a task on the runtime of one process.
-#[doc(hidden)]
 pub type Spawner = Arc<dyn Fn(Pin<Box<dyn Future<Output = ()> + Send>>) + Send + Sync>;
 
 /// The runtime of each process. The package `stormglass-tokio` has one for tokio.
@@ -28,7 +27,6 @@ impl Executor {
     pub const SIMULATOR: Self = Self { start: None, explain_panic: explain_missing_tokio, start_log: |_| None };
 
     /// `start` creates the runtime of a process. `explain_panic` has advice for a panic's message.
-    #[doc(hidden)]
     pub const fn new(
         start: fn(&Simulator, &NodeWorld) -> Spawner,
         explain_panic: fn(&str) -> Option<&'static str>,
@@ -37,13 +35,11 @@ impl Executor {
     }
 
     /// `start_log` is called at the beginning of each run, and told whether that is shown to the user. Its result is dropped at the end.
-    #[doc(hidden)]
     pub const fn with_log(self, start_log: fn(bool) -> Option<Box<dyn Any>>) -> Self {
         Self { start_log, ..self }
     }
 
     /// Starts the runtime of a process, and runs `work` on it. `None` if the process ends first.
-    #[doc(hidden)]
     pub async fn run<T: Send + 'static>(
         self,
         simulator: &Simulator,

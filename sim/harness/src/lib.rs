@@ -20,31 +20,30 @@
 //!
 //! The lower group is shared with the scenarios of the Stormglass database. What is hidden from this documentation is not a stable API.
 
-#[doc(hidden)]
+#![warn(missing_docs)]
+
+#[expect(missing_docs, reason = "for the simulator's other packages")]
 pub mod aim;
 pub mod campaign;
 mod declared;
 mod difference;
 pub mod errors;
 mod executor;
+#[expect(missing_docs, reason = "for the simulator's other packages")]
 pub mod fault;
-#[doc(hidden)]
 pub mod file;
 mod generate;
 mod host;
-#[doc(hidden)]
 pub mod inject;
 mod isolation;
-#[doc(hidden)]
+#[expect(missing_docs, reason = "for the simulator's other packages")]
 pub mod load;
-#[doc(hidden)]
 pub mod panics;
 mod scenario;
-#[doc(hidden)]
 pub mod schedule;
 mod simulation;
 mod system;
-#[doc(hidden)]
+#[expect(missing_docs, reason = "for the simulator's other packages")]
 pub mod yaml;
 
 pub use bytes::Bytes;
@@ -54,7 +53,6 @@ pub use stormglass_runtime::{self as runtime, BlockingFile, CountingAllocator, L
 pub use stormglass_world::{self as world, Limit, NodeId, Rng, invariant, probe};
 
 pub use self::executor::Executor;
-#[doc(hidden)]
 pub use self::executor::Spawner;
 pub use self::host::{Host, log_prefix, setting, true_time};
 pub use self::scenario::Scenario;

@@ -112,7 +112,6 @@ fn message(payload: &(dyn Any + Send)) -> &str {
 }
 
 /// Returns the result of `run`, or its panic message.
-#[doc(hidden)]
 pub fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     panic::catch_unwind(panic::AssertUnwindSafe(run)).map_err(|panic| {
         let words = panic.downcast_ref::<String>().cloned();

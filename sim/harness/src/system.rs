@@ -187,17 +187,17 @@ pub trait Workload<S: System>: Default + Send + Sync + 'static {
         None
     }
 
-    #[doc(hidden)]
+    /// Set by [`CustomWorkload`](crate::CustomWorkload), as are the next two.
     fn custom_request(&self, _draw: &mut Draw<'_>, _is_final: bool) -> Request {
         panic!("for a model of your own, implement CustomWorkload")
     }
 
-    #[doc(hidden)]
+    /// Whether the request may wait for another one.
     fn custom_may_wait(&self, _request: Request) -> bool {
         false
     }
 
-    #[doc(hidden)]
+    /// The model that checks the history.
     fn custom_model(&self) -> Option<Arc<dyn CustomModel>> {
         None
     }
@@ -217,7 +217,7 @@ pub enum Model {
     Set,
     /// `Dequeue` replies `Value`, which is `None` if the queue is empty; `Enqueue` replies `Done`.
     Queue,
-    #[doc(hidden)]
+    /// That of a [`CustomWorkload`](crate::CustomWorkload).
     Custom,
 }
 
@@ -256,8 +256,11 @@ pub enum Request {
     Enqueue(u64),
     /// Removes a queue's first value.
     Dequeue,
-    #[doc(hidden)]
-    Custom { row: usize },
+    /// A request of a [`CustomWorkload`](crate::CustomWorkload).
+    Custom {
+        /// Where the workload keeps it.
+        row: usize,
+    },
 }
 
 /// The result of an operation; see [`Model`].

@@ -17,8 +17,6 @@
 //! Each report first produces figures, and then words them as a `reports::advice::Advice`. Without a time limit, the same file gives
 //! the same figures on every machine.
 
-#![doc(hidden)]
-
 pub mod calibration;
 pub mod capacity;
 pub mod compaction;

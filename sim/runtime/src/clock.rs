@@ -39,14 +39,10 @@ pub(super) struct ClockState {
 
 /// The error of a wall clock at one moment, in microseconds.
 #[derive(Debug, Clone, Copy)]
-#[doc(hidden)]
 pub struct Skew {
-    #[doc(hidden)]
     pub at: u64,
-    #[doc(hidden)]
     pub error: i64,
     /// The part of the error that steps have caused.
-    #[doc(hidden)]
     pub stepped: i64,
 }
 
@@ -234,7 +230,6 @@ impl ClockControl {
     }
 
     /// The skew from the start until now. It is linear between two points.
-    #[doc(hidden)]
     pub fn skew_history(&self) -> Vec<Skew> {
         let state = self.shared.lock();
         let (clock, now) = (&state.seat(self.seat).clock, state.now_micros());

@@ -93,7 +93,6 @@ impl Simulator {
     }
 
     /// Does `work`, which may wake tasks in an order that differs between runs, without letting that order affect the run.
-    #[doc(hidden)]
     pub fn in_any_order(&self, work: impl FnOnce()) {
         self.shared.tasks.in_any_order(work);
     }
@@ -119,14 +118,12 @@ impl Simulator {
     }
 
     /// Makes the run panic after this many polls at one instant. Call it before the body returns its future.
-    #[doc(hidden)]
     pub fn limit_polls(&self, polls: u64) {
         self.shared.lock().limit_polls = polls;
     }
 
     /// Tells `hook` the time and the owner of each task that is about to run. If it breaks, the run unwinds instead. Call it before the
     /// body returns its future.
-    #[doc(hidden)]
     pub fn before_each_poll(&self, hook: impl FnMut(u64, Option<Peer>) -> ControlFlow<()> + Send + 'static) {
         self.shared.tasks.set_hook(Box::new(hook));
     }
@@ -178,7 +175,6 @@ impl Simulator {
     }
 
     /// Creates a second machine with the identity of node `id`. Only frames for its address reach it.
-    #[doc(hidden)]
     pub fn twin(&self, id: NodeId, settings: NodeSettings) -> SimulatedNode {
         let original = self.shared.lock().peers.remove(&Peer::Node(id)).expect("the original exists");
         let twin = self.node(id, settings);
@@ -225,13 +221,11 @@ impl Simulator {
     }
 
     /// Like [`Self::watch`], with `message` in place of the watch's own.
-    #[doc(hidden)]
     pub fn watch_for(&self, message: Option<MessageClass>, watch: Watch) -> WatchHandle {
         WatchHandle::set(&self.shared, message, watch)
     }
 
     /// Calls back when a probe is hit. Until then, the run is the same as without the trigger.
-    #[doc(hidden)]
     pub fn on_probe(&self, trigger: ProbeTrigger) {
         assert!(trigger.count >= 1, "a trigger's count is at least 1");
         self.shared.lock().observations.triggers.push(trigger);
@@ -283,7 +277,6 @@ impl Simulator {
     }
 
     /// Has `auditor` examine each directory that has a ghost value, after every call that changes it. Does not affect the run.
-    #[doc(hidden)]
     pub fn audit_with(&self, auditor: Auditor) {
         self.shared.lock().auditor = Some(Audits(auditor));
     }
@@ -309,7 +302,6 @@ impl Simulator {
     }
 
     /// Makes exactly these buggify sites active in processes that start from now on.
-    #[doc(hidden)]
     pub fn list_buggify_sites(&self, sites: BTreeSet<String>) {
         self.shared.lock().buggify_sites = Some(sites);
     }
@@ -332,7 +324,6 @@ impl Simulator {
     }
 
     /// Whether the seed picks `name` as it picks buggify sites: in one run of four.
-    #[doc(hidden)]
     pub fn draws_as_site(&self, name: &'static str) -> bool {
         let run = self.shared.lock().rng.fork(BUGGIFY);
         Buggify::drawn(run.clone(), run).fires_one_in(1, name)

@@ -24,14 +24,12 @@ mod confined;
 mod counters;
 mod current;
 mod disk;
-#[doc(hidden)]
 pub mod escapes;
 mod events;
 mod executor;
 mod frames;
 mod harness;
 mod heap;
-#[doc(hidden)]
 pub mod heartbeat;
 #[cfg(feature = "interpose")]
 mod interpose;
@@ -57,11 +55,9 @@ use std::sync::Arc;
 use std::thread;
 
 pub use self::causes::{CauseLog, Deed, Step};
-#[doc(hidden)]
 pub use self::clock::Skew;
 pub use self::clock::{ClockControl, SimulatedClock, WALL_ZERO_MICROS};
 pub use self::counters::{Counters, DiskCounters, SeatCounters};
-#[doc(hidden)]
 pub use self::disk::Auditor;
 pub use self::disk::{
     BlockingFile, Boundary, Casualties, DiskControl, DiskCopy, DiskFault, DiskImage, DiskRule, DiskRuleId,
@@ -74,15 +70,12 @@ pub use self::machine::{Meters, Resources};
 pub use self::messages::{MessageLog, SeenMessage};
 pub use self::network::{LinkSettings, NetworkControl, PartitionId, SimulatedNetwork};
 pub use self::node::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode};
-#[doc(hidden)]
 pub use self::observer::ProbeTrigger;
 pub use self::observer::{ProbeHits, Violated};
-#[doc(hidden)]
 pub use self::predicate::MessageClass;
 pub use self::predicate::{FileKind, FileOperation, Hit, MessageKind};
 pub use self::protocol::Protocol;
 pub use self::rules::{NetworkRule, NetworkVerdict, RuleId};
-#[doc(hidden)]
 pub use self::solo::turns;
 pub use self::solo::{OUTAGE, SoloMachine, SoloWorld};
 use self::state::{Shared, State};

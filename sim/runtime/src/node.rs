@@ -94,7 +94,6 @@ impl NodeWorld {
     }
 
     /// The true time at which this machine's monotonic clock will have advanced by `duration`, at its present rate.
-    #[doc(hidden)]
     pub fn due_micros(&self, duration: std::time::Duration) -> Option<u64> {
         let state = self.identity().shared.lock();
         let clock = &state.seat(self.identity().seat).clock;
@@ -263,7 +262,6 @@ impl SimulatedNode {
     }
 
     /// From now on, a node's frames reach this machine only if the sender knows this address.
-    #[doc(hidden)]
     pub fn listen_at(&self, address: String) {
         self.shared.lock().seat_mut(self.seat).address = Some(address);
     }

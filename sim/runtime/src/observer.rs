@@ -49,7 +49,6 @@ impl fmt::Display for Violated {
 pub type ProbeHits = BTreeMap<&'static str, BTreeMap<NodeId, Vec<u64>>>;
 
 /// A callback for the `count`-th hit of a probe from `from_micros` on.
-#[doc(hidden)]
 pub struct ProbeTrigger {
     pub probe: &'static str,
     /// `None` for any node.

@@ -80,7 +80,6 @@ impl FileKind {
 
 /// A call of the disk that a trigger can wait for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[allow(missing_docs)] // The names are those of the calls.
 pub enum FileOperation {
     Read,
     Append,
@@ -109,7 +108,6 @@ impl FileOperation {
 
 /// A kind of message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[allow(missing_docs)] // The names are those of the messages.
 pub enum MessageKind {
     ClientGet,
     ClientPut,
@@ -164,7 +162,6 @@ names!(MessageKind {
 
 /// The messages that a fault or a trigger selects. Unlike the released [`MessageKind`], it can grow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum MessageClass {
     Kind(MessageKind),
     ClientTransaction,

@@ -14,7 +14,6 @@ pub struct Protocol {
     /// The kind of a frame, for rules and triggers.
     pub kind: fn(&Bytes) -> Option<MessageKind>,
     /// The class of a frame from this sender. Where it is `None`, `kind` decides.
-    #[doc(hidden)]
     pub class: fn(&Bytes, Peer) -> Option<MessageClass>,
     /// The name of a frame in a diagram.
     pub name: fn(&Bytes) -> &'static str,

@@ -218,7 +218,6 @@ impl NetworkControl {
     }
 
     /// Like [`Self::put_up`], with `message` in place of the rule's own.
-    #[doc(hidden)]
     pub fn put_up_for(&self, message: Option<MessageClass>, rule: NetworkRule, rng: Rng) -> RuleId {
         self.shared.lock().put_up(message, rule, rng)
     }

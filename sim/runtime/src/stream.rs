@@ -79,7 +79,6 @@ impl NodeWorld {
     }
 
     /// The same, from an address that both ends can read.
-    #[doc(hidden)]
     pub async fn connect_from(&self, origin: Option<SocketAddr>, node: NodeId, port: u16) -> io::Result<Stream> {
         let (own, to) = (self.identity(), Peer::Node(node));
         if !own.shared.lock().is_alive(own.process) {
@@ -117,7 +116,6 @@ impl Stream {
     }
 
     /// The address of the end that connected, if it gave one.
-    #[doc(hidden)]
     pub fn origin(&self) -> Option<SocketAddr> {
         self.origin
     }
@@ -130,7 +128,6 @@ impl Stream {
     }
 
     /// Shows `take` what has arrived, which is nothing at the end of the stream, and removes as many bytes as it returns.
-    #[doc(hidden)]
     pub fn poll_take(&self, context: &mut Context<'_>, take: impl FnOnce(&[u8]) -> usize) -> Poll<io::Result<()>> {
         let mut pipe = self.incoming.lock();
         if pipe.readable.is_empty() && !pipe.has_ended {

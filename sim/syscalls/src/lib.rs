@@ -52,7 +52,6 @@ mod replay;
 mod report;
 mod run;
 mod search;
-#[doc(hidden)]
 pub mod supervise;
 pub mod trace;
 mod tree;

@@ -21,7 +21,6 @@ pub mod amplify;
 pub mod campaign;
 pub mod cap;
 pub mod crash;
-#[doc(hidden)]
 pub mod explain;
 pub mod quantity;
 pub mod real;

@@ -44,7 +44,6 @@ impl Client {
     }
 
     /// A scan or a query that a front end has parsed.
-    #[doc(hidden)]
     pub fn search(&self, search: Search) -> Scan {
         Scan { call: Call::new(self), pages: Pages::new(search) }
     }

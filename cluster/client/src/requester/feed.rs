@@ -74,7 +74,6 @@ impl Watch {
     }
 
     /// Like [`Start::Now`], but after every change that was committed before.
-    #[doc(hidden)]
     pub fn after_barrier() -> Self {
         Self { starts_with_barrier: true, ..Self::new(Start::Now) }
     }

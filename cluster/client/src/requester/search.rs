@@ -44,13 +44,11 @@ impl Search {
     }
 
     /// The items of a table between two positions in one of its indexes (see [`stormglass_model::tables::position`]).
-    #[doc(hidden)]
     pub fn positions(index: &str, from: Bytes, until: Bytes) -> Self {
         Self { range: (from, until), ..Self::index(Wanted { on: index.to_string(), ..Wanted::default() }) }
     }
 
     /// Restricts an index query to the rows with these keys.
-    #[doc(hidden)]
     #[must_use]
     pub fn among_keys(self, keys: Option<(Bytes, Bytes)>) -> Self {
         Self { keys: keys.map(|(from, until)| KeyRange { from, until }), ..self }

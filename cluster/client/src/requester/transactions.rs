@@ -61,7 +61,6 @@ impl Item {
     }
 
     /// Writes an item of a table by an encoded change. One that fails cancels the transaction, like a requirement.
-    #[doc(hidden)]
     pub fn change_item(table: impl Into<String>, key: impl Into<Bytes>, change: Bytes) -> Self {
         Self::new(table, key, RegisterOperation::ChangeItem(change, stormglass_protocol::api::Returned::Nothing))
     }

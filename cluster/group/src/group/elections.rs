@@ -7,7 +7,6 @@ use super::{Event, Group};
 
 impl Group {
     /// Starts an election although `leader` is alive, unless another node leads by now.
-    #[doc(hidden)]
     pub fn depose(&self, leader: NodeId) {
         let _ = self.shared.inbox.try_send(Event::Depose(leader));
     }

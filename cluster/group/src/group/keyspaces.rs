@@ -13,14 +13,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 impl Group {
     /// Whether this node can place the keys of a keyspace.
-    #[doc(hidden)]
     pub fn can_place(&self, keyspace: u32) -> bool {
         let keyspaces = self.keyspaces();
         !has_partitioner(keyspace) || keyspaces.name_of(keyspace).is_some() || keyspaces.is_removed(keyspace)
     }
 
     /// Waits until this node can place the keyspace's keys, or until the timeout.
-    #[doc(hidden)]
     pub async fn until_it_can_place(&self, keyspace: u32, clock: &impl Clock, patience: Duration) {
         let deadline = clock.now() + patience;
         while !self.can_place(keyspace) && clock.now() < deadline {

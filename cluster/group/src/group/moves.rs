@@ -12,19 +12,16 @@ const SATURATED_COMMIT: Duration = Duration::from_millis(20);
 
 impl Group {
     /// This node has refused a client's request with this timeout. `commit_age` is that of the write in progress on its data disk.
-    #[doc(hidden)]
     pub fn note_refusal(&self, timeout: Duration, commit_age: Duration) {
         self.shared.move_pacing.note_overload(self.shared.world.clock().now(), timeout, commit_age >= SATURATED_COMMIT);
     }
 
     /// A client's request was slow, while frames were queued for several of this node's links.
-    #[doc(hidden)]
     pub fn note_full_links(&self) {
         self.shared.move_pacing.note_overload(self.shared.world.clock().now(), Duration::ZERO, false);
     }
 
     /// How many epochs of a move this node has deferred as the leader.
-    #[doc(hidden)]
     pub fn moves_deferred(&self) -> u64 {
         self.shared.move_pacing.deferrals()
     }

@@ -13,13 +13,11 @@ use crate::member::Event;
 
 impl Group {
     /// Whether this node's disk has lost log entries that it acknowledged, and so may have lost rows too.
-    #[doc(hidden)]
     pub fn is_rolled_back(&self) -> bool {
         self.shared.is_rolled_back.load(Ordering::Acquire)
     }
 
     /// Waits until [`Self::is_rolled_back`]. Only one task may wait.
-    #[doc(hidden)]
     pub async fn rolled_back(&self) {
         while !self.is_rolled_back() {
             self.shared.rollback_bell.notified().await;
@@ -28,7 +26,6 @@ impl Group {
 
     /// Discards the cluster state and takes a new disk id, which it returns. Used when the disk is a stale copy, whose metadata
     /// may be far out of date.
-    #[doc(hidden)]
     pub async fn reset_disk(&self) -> Option<u64> {
         let (done, disk) = oneshot::channel();
         self.shared.inbox.send(Event::ResetDisk(done)).await.ok()?;
@@ -39,21 +36,18 @@ impl Group {
     }
 
     /// Waits until this node's metadata has matched the leader's. Only one task may wait.
-    #[doc(hidden)]
     pub async fn matches_leader(&self) {
         while !self.shared.matches_leader.load(Ordering::Acquire) {
             self.shared.match_bell.notified().await;
         }
     }
 
-    #[doc(hidden)]
     pub fn lineage(&self) -> &Arc<Lineage> {
         &self.shared.lineage
     }
 
     /// Fails if this node's metadata has diverged from the leader's. Its epochs and keyspace ids then mean something else to the other
     /// nodes, and its ballots could outrank their later writes, so it must exchange no rows with them.
-    #[doc(hidden)]
     pub fn check_not_diverged(&self) -> Result<(), Error> {
         self.shared
             .lineage

@@ -15,12 +15,10 @@ use std::time::Duration;
 use stormglass_world::{Instant, NodeId};
 
 /// How long a founder listens for the members of an existing cluster. It outlasts their reconnect backoff and a tick.
-#[doc(hidden)]
 pub(crate) const LISTENING: Duration = Duration::from_millis(500);
 
 /// The clusters that a node is tied to when it starts; 0 for none.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Ties {
     /// The cluster in which its rows were last served.
     pub rows: u64,

@@ -24,7 +24,6 @@ use crate::store::Identity;
 
 /// The bootstrap settings from a configuration file.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub struct ConfiguredNodes {
     /// Each node's listen address.
     pub addresses: BTreeMap<NodeId, String>,

@@ -12,7 +12,6 @@
 use stormglass_world::NodeId;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Clearance {
     /// It neither votes nor stores entries.
     #[default]
@@ -24,7 +23,6 @@ pub enum Clearance {
     Ambiguous,
 }
 
-#[doc(hidden)]
 impl Clearance {
     /// Why a process at `address` waits for the operator, if it does.
     pub fn advice(self, node: NodeId, address: &str) -> Option<String> {

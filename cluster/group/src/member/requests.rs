@@ -33,7 +33,6 @@ const FORGOTTEN: &str =
     "the request is too old to deduplicate and may already have been applied; check the current state before retrying";
 
 /// Who waits for a response, and how the state machine recognizes its retries.
-#[doc(hidden)]
 pub(crate) struct Caller {
     pub client: u64,
     pub sequence: u64,
@@ -42,7 +41,6 @@ pub(crate) struct Caller {
     pub reply: oneshot::Sender<Response>,
 }
 
-#[doc(hidden)]
 impl Caller {
     pub(super) fn respond(self, response: Response) {
         // The caller may have stopped waiting.

@@ -22,7 +22,6 @@ use super::zones::ZONES;
 use crate::replica_set::NewDisk;
 use crate::ring::Handover;
 
-#[doc(hidden)]
 pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
     fn is<T: serde::de::DeserializeOwned>(document: &[u8]) -> Result<(), String> {
         serde_json::from_slice::<T>(document).map(drop).map_err(|error| error.to_string())

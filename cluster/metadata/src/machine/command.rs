@@ -167,7 +167,6 @@ impl Command {
     }
 
     /// The keyspace whose administrators may run the command; `None` if it needs an administrator of the cluster.
-    #[doc(hidden)]
     pub fn keyspace(&self) -> Option<&str> {
         match self {
             Self::CreateKeyspace { name, .. }
@@ -195,7 +194,6 @@ impl Command {
     }
 
     /// Whether the command does more than change a setting or compare state hashes.
-    #[doc(hidden)]
     pub fn changes_cluster(&self) -> bool {
         !matches!(self, Self::Set { .. } | Self::Compare { .. })
     }
@@ -262,7 +260,6 @@ pub enum RejoinMode {
 
 impl Request {
     /// Whether a request that was begun may still take effect after its caller has stopped waiting.
-    #[doc(hidden)]
     pub fn has_effect(&self) -> bool {
         match self {
             Self::Change(_) | Self::Bootstrap(_) | Self::Recover | Self::Transfer { .. } => true,
@@ -272,7 +269,6 @@ impl Request {
     }
 
     /// Whether the node that receives the request answers it without the leader.
-    #[doc(hidden)]
     pub fn is_local(&self) -> bool {
         matches!(
             self,

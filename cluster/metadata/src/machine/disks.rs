@@ -28,7 +28,6 @@ use crate::replica_set::NewDisk;
 
 /// The latest incarnation of a node's disk.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Started {
     disk: u64,
     starts: u64,
@@ -39,7 +38,6 @@ pub struct Started {
     replaced: Option<Box<Started>>,
 }
 
-#[doc(hidden)]
 impl Started {
     /// The record of one disk, if there is one.
     fn of_disk(mut self, disk: u64) -> Option<Box<Self>> {
@@ -72,21 +70,16 @@ pub(super) fn node_of(document: &str) -> Option<NodeId> {
 
 /// A node's disk, restored from a backup or empty, during a whole-cluster restore.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct RestoredDisk {
-    #[doc(hidden)]
     pub disk: u64,
     /// The highest protocol version that the node supports.
-    #[doc(hidden)]
     pub speaks: u32,
     /// Whether the disk held all its replicas at backup time.
-    #[doc(hidden)]
     pub is_filled: bool,
 }
 
 impl Metadata {
     /// Replaces the backed-up disks with these. Complete ones serve at once; the rest are rebuilt from other replicas.
-    #[doc(hidden)]
     pub fn know_restored(&mut self, disks: &BTreeMap<NodeId, RestoredDisk>) {
         let holders = self.plan().map_or_else(Vec::new, |plan| plan.nodes.clone());
         for (node, RestoredDisk { disk, speaks, is_filled }) in disks {
@@ -203,7 +196,6 @@ impl Metadata {
     }
 
     /// Whether a start of the node has been recorded since it joined or was restored.
-    #[doc(hidden)]
     pub fn has_started(&self, node: NodeId) -> bool {
         self.table.has(&format!("start/{node}"))
     }
@@ -214,7 +206,6 @@ impl Metadata {
         self.table.remove(&format!("start/{node}"));
     }
 
-    #[doc(hidden)]
     pub fn filling(&self, node: NodeId) -> Result<u64, Refused> {
         let new = new_disks(&self.table).get(&node).copied().filter(|new| new.instead_of != 0);
         new.map(|new| new.disk).ok_or(Refused::NotFilling(node))

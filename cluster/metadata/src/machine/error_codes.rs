@@ -67,7 +67,6 @@ impl Refused {
         }
     }
 
-    #[doc(hidden)]
     pub fn error(&self) -> Error {
         Error::not_applied(self.code(), self.to_string())
     }

@@ -22,18 +22,13 @@ use crate::ring::{Backlogs, Factor, Handover, KeyspaceGroup, PartitionId, Placem
 pub(super) const HANDOVER: &str = "place-handover";
 
 /// The prefix of all documents that make up a placement.
-#[doc(hidden)]
 pub const PLACEMENT_PREFIX: &str = "place";
 
 /// One source in several replica sets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct SetSources {
-    #[doc(hidden)]
     pub factor: Factor,
-    #[doc(hidden)]
     pub source: NodeId,
-    #[doc(hidden)]
     pub partitions: BTreeSet<PartitionId>,
 }
 
@@ -43,7 +38,6 @@ fn sources_in(report: &[SetSources], factor: Factor, partition: PartitionId) -> 
 }
 
 impl Metadata {
-    #[doc(hidden)]
     pub fn handover(&self) -> Option<Handover> {
         self.table.get(HANDOVER)
     }

@@ -26,14 +26,11 @@ use super::table::Table;
 use crate::ring::with_partitioner;
 
 /// The name of the keyspace of transaction records and idempotency keys.
-#[doc(hidden)]
 pub const TRANSACTIONS: &str = "/transactions";
 
 /// The name of the data model of all internal keyspaces.
-#[doc(hidden)]
 pub const INTERNAL_MODEL: &str = "/internal";
 
-#[doc(hidden)]
 pub fn is_internal(name: &str) -> bool {
     name.starts_with('/')
 }
@@ -43,12 +40,9 @@ pub fn is_internal(name: &str) -> bool {
 #[non_exhaustive]
 pub struct Feed {
     /// The id of its internal keyspace; `None` after it was disabled.
-    #[doc(hidden)]
     pub store: Option<u32>,
     /// Writes of earlier epochs are not in it.
-    #[doc(hidden)]
     pub epoch: u64,
-    #[doc(hidden)]
     pub retention_micros: u64,
     /// Whether the rows from before the feed have been prepared for it.
     pub is_built: bool,
@@ -57,7 +51,6 @@ pub struct Feed {
     pub max_bytes: Option<u64>,
     /// The number of the last migration that has changed direction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub reversed_migration: Option<u32>,
 }
 
@@ -85,25 +78,21 @@ impl Feed {
 #[non_exhaustive]
 pub struct Uniqueness {
     /// The id of the internal keyspace with its claims.
-    #[doc(hidden)]
     pub store: u32,
     /// Rises when claims may have been lost, and the build begins again.
     #[serde(default)]
-    #[doc(hidden)]
     pub round: u32,
     /// Whether the documents from before it have their claims, and no duplicates.
     pub is_built: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct UniqueIndex {
     pub name: String,
     pub on: IndexDefinition,
     pub state: Uniqueness,
 }
 
-#[doc(hidden)]
 impl UniqueIndex {
     /// The key of the claim that a document needs, if any.
     pub fn claim(&self, document: &[u8]) -> Option<Bytes> {
@@ -113,13 +102,11 @@ impl UniqueIndex {
 
 /// What must follow the writes of a keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Tracking {
     pub feed: Option<Feed>,
     pub unique: Vec<UniqueIndex>,
 }
 
-#[doc(hidden)]
 impl Tracking {
     /// For each keyspace that has any, by id.
     pub fn of_all(table: &Table) -> BTreeMap<u32, Self> {

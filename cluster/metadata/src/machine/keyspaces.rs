@@ -105,23 +105,19 @@ impl Keyspaces {
     }
 
     /// `None` unless the keyspace is a table.
-    #[doc(hidden)]
     pub fn table(&self, name: &str) -> Option<&Arc<TableDefinition>> {
         self.tables.get(name)
     }
 
-    #[doc(hidden)]
     pub fn can_have_indexes(&self, name: &str) -> bool {
         self.kind(name) == Kind::Document || self.table(name).is_some()
     }
 
     /// `None` for a keyspace that has no unique index, and has never had a feed.
-    #[doc(hidden)]
     pub fn tracking(&self, id: u32) -> Option<&Tracking> {
         self.tracking.get(&id)
     }
 
-    #[doc(hidden)]
     pub fn tracked(&self) -> impl Iterator<Item = (u32, &Tracking)> {
         self.tracking.iter().map(|(id, tracking)| (*id, tracking))
     }
@@ -137,7 +133,6 @@ impl Keyspaces {
     }
 
     /// The limits that the keyspace's column families had before they were raised, oldest first.
-    #[doc(hidden)]
     pub fn former_limits(&self, name: &str) -> &[Former] {
         self.former_limits.get(name).map_or(&[], |former| former)
     }
@@ -158,7 +153,6 @@ impl Keyspaces {
     }
 
     /// The keyspace's latest migration, open or closed. It has no origin if it began below cluster version 3.
-    #[doc(hidden)]
     pub fn last_migration(&self, name: &str) -> Option<(&Migration, Option<MigrationOrigin>)> {
         Some((self.migrations.get(name)?, self.origins.get(name).copied()))
     }
@@ -180,7 +174,6 @@ impl Keyspaces {
 
     /// Like [`Self::name_of`], with the empty name for the default keyspace. A dropped or truncated id never gets that name, which would
     /// show its keys to the readers of the default keyspace.
-    #[doc(hidden)]
     pub fn label_of(&self, id: u32) -> Option<&str> {
         if id == crate::ring::DATA_KEYSPACE { Some("") } else { self.name_of(id) }
     }
@@ -195,18 +188,15 @@ impl Keyspaces {
         self.removed.values().copied()
     }
 
-    #[doc(hidden)]
     pub fn is_removed(&self, id: u32) -> bool {
         self.removed_ids.contains(&id)
     }
 
     /// The id and replication factor of each keyspace.
-    #[doc(hidden)]
     pub fn numbers(&self) -> impl Iterator<Item = (u32, usize)> {
         self.named.values().map(|keyspace| (keyspace.id, keyspace.replication))
     }
 
-    #[doc(hidden)]
     pub fn wide_ids(&self) -> impl Iterator<Item = u32> {
         let wide = self.kinds.iter().filter(|(_, kind)| matches!(kind, Kind::Wide(_)));
         wide.filter_map(|(name, _)| Some(self.get(name)?.id))

@@ -37,17 +37,12 @@ pub enum Kind {
 }
 
 impl Kind {
-    #[doc(hidden)]
     pub const KV: &str = "kv";
-    #[doc(hidden)]
     pub const DOCUMENT: &str = "document";
-    #[doc(hidden)]
     pub const WIDE: &str = "wide";
-    #[doc(hidden)]
     pub const NAMES: [&str; 3] = [Self::KV, Self::DOCUMENT, Self::WIDE];
 
     /// The name under which its data model is registered.
-    #[doc(hidden)]
     pub fn model_name(&self) -> &'static str {
         match self {
             Self::Kv => Self::KV,

@@ -37,7 +37,6 @@ impl Metadata {
     }
 
     /// Changes a member's address, if it still is `instead_of`. A restore calls it outside the log.
-    #[doc(hidden)]
     pub fn move_node(&mut self, node: NodeId, address: &str, instead_of: &str) -> Result<Done, Refused> {
         check_address(address)?;
         let member = self.member(node)?;
@@ -93,7 +92,6 @@ impl Metadata {
     }
 
     /// How many partitions a node holds or is receiving, at the highest replication factor in use.
-    #[doc(hidden)]
     pub fn held(&self, node: NodeId) -> Result<usize, PlacementError> {
         let widest = |placement: Placement| {
             let (keyspace, most) = self.distinct_factors(&placement).pop().unwrap_or((0, 1));

@@ -59,7 +59,6 @@ pub enum MigrationStep {
 /// A state transition of a migration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Turn {
     #[error("started")]
     Begun,
@@ -75,7 +74,6 @@ pub enum Turn {
 
 impl Migration {
     /// The schema version that it starts from. Its own number is the version that it leads to.
-    #[doc(hidden)]
     pub fn old_version(&self, origin: Option<MigrationOrigin>) -> u32 {
         origin.map_or(self.number.saturating_sub(1), |origin| origin.old_version)
     }
@@ -83,7 +81,6 @@ impl Migration {
 
 /// What cluster version 3 records when a migration begins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct MigrationOrigin {
     /// Stored with each document that has the new version: the log index at which the migration began.
     pub tag: u64,

@@ -20,7 +20,6 @@
 //! The consensus algorithm is in `stormglass-raft`, which treats commands as opaque bytes.
 
 mod check;
-#[expect(missing_docs, reason = "each variant describes its fields")]
 mod command;
 mod disks;
 mod effects;

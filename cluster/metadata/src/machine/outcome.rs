@@ -25,7 +25,6 @@ use crate::ring::{PartitionId, PlacementError};
 /// Why a command was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "code", content = "of", rename_all = "snake_case")]
-#[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Refused {
     #[error("{0} is not a member of the cluster; see `stormglass cluster status`")]
     NoSuchNode(NodeId),
@@ -185,7 +184,6 @@ fn describe_expected(stored: &str) -> String {
 /// The effect of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "code", content = "of", rename_all = "snake_case")]
-#[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Done {
     #[error("added {0} at {1}")]
     Added(NodeId, String),
@@ -287,7 +285,6 @@ impl Reason {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StoredChange {
     pub(super) at_micros: u64,
-    #[doc(hidden)]
     pub epoch: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) what: Option<String>,
@@ -296,7 +293,6 @@ pub(super) struct StoredChange {
 }
 
 /// Prepares a document for a reply. History entries gain the `what` text that clients expect.
-#[doc(hidden)]
 pub fn for_clients(name: &str, mut document: serde_json::Value) -> serde_json::Value {
     if name.starts_with("change/")
         && let Some(fields) = document.as_object_mut()

@@ -12,7 +12,6 @@ use super::{INTERNAL_MODEL, Kind, TABLE_MODEL};
 use crate::ring::{PartitionId, Partitioner, Token};
 
 /// The partitioner of a keyspace, whose `model` is set if it is none of [`Kind`]. `None` hashes the whole key.
-#[doc(hidden)]
 pub fn partitioner_of(kind: &Kind, model: Option<&str>) -> Option<Arc<dyn Partitioner>> {
     match (model, kind) {
         (Some(INTERNAL_MODEL), _) => Some(Arc::new(Internal)),

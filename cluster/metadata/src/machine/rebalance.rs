@@ -70,7 +70,6 @@ pub(super) fn arrangement(table: &Table) -> Arrangement {
 }
 
 /// Builds the arrangement from another node's placement documents, excluding the plan.
-#[doc(hidden)]
 pub fn arrangement_of(documents: BTreeMap<String, serde_json::Value>) -> Option<Arrangement> {
     let mut arrangement = Arrangement::default();
     for (name, document) in documents {
@@ -208,7 +207,6 @@ impl Metadata {
     }
 
     /// The next rebalance command for the leader to propose, if any.
-    #[doc(hidden)]
     pub fn next_step(&self) -> Option<Command> {
         let balance = self.balance();
         let members = self.members();

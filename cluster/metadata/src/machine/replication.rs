@@ -20,7 +20,6 @@ use super::state::Metadata;
 use super::stored_text::DEFAULT_KEYSPACE;
 use crate::ring::{DATA_KEYSPACE, Factor};
 
-#[doc(hidden)]
 pub const TARGETS: &str = "replication-targets";
 
 impl Metadata {

@@ -106,7 +106,6 @@ impl Metadata {
     }
 
     /// What the leader proposes if a node whose loss was accepted responds again.
-    #[doc(hidden)]
     pub fn next_reinstatement(&self, is_up: impl Fn(NodeId) -> bool) -> Option<Command> {
         let abandoned = self.arrangement.handover.iter().flat_map(|handover| &handover.abandoned);
         let mut returned = abandoned.copied().filter(|node| is_up(*node) && self.filling(*node).is_err());

@@ -62,7 +62,6 @@ pub(super) struct Remembered {
 
 /// Why a command had no effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Rejection {
     /// The command was never applied.
     Refused(Error),
@@ -95,7 +94,6 @@ pub enum Diverged {
 /// The replicated metadata state machine.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Metadata {
-    #[doc(hidden)]
     pub table: Table,
     /// This and the following fields cache hot parts of the table. They are rebuilt when it changes.
     plan: Option<Plan>,
@@ -149,7 +147,6 @@ impl Metadata {
     }
 
     /// The cluster that this one was recovered from; 0 for none.
-    #[doc(hidden)]
     pub fn follows(&self) -> u64 {
         self.follows
     }
@@ -170,7 +167,6 @@ impl Metadata {
         &self.keyspaces
     }
 
-    #[doc(hidden)]
     pub fn principals(&self) -> &Arc<Principals> {
         &self.principals
     }
@@ -193,7 +189,6 @@ impl Metadata {
         self.table.hash()
     }
 
-    #[doc(hidden)]
     pub fn bytes(&self) -> usize {
         self.table.bytes()
     }
@@ -211,7 +206,6 @@ impl Metadata {
     }
 
     /// Replaces the state with a snapshot.
-    #[doc(hidden)]
     pub fn replace(&mut self, bytes: &Bytes) -> Result<(), Unreadable> {
         let next = Self::decode(bytes)?;
         let gone: Vec<String> = self.table.scan("", "").map(|(name, _)| name.to_string()).collect();
@@ -223,7 +217,6 @@ impl Metadata {
     }
 
     /// The metadata of a snapshot, whose changes replace these stored documents.
-    #[doc(hidden)]
     pub fn replacing(documents: Vec<(String, Bytes)>, snapshot: &Bytes) -> Result<Self, Unreadable> {
         let mut metadata = Self::default();
         documents.into_iter().for_each(|(name, document)| metadata.table.put_bytes(name, document));
@@ -231,7 +224,6 @@ impl Metadata {
         Ok(metadata)
     }
 
-    #[doc(hidden)]
     pub fn from_documents(documents: Vec<(String, Bytes)>) -> Result<Self, Unreadable> {
         let mut table = Table::default();
         documents.into_iter().for_each(|(name, document)| table.put_bytes(name, document));
@@ -241,18 +233,15 @@ impl Metadata {
     }
 
     /// The documents changed since the last call; `None` marks a deletion.
-    #[doc(hidden)]
     pub fn take_changed(&mut self) -> Vec<(String, Option<Bytes>)> {
         self.table.take_changed()
     }
 
-    #[doc(hidden)]
     pub fn has_changed(&self) -> bool {
         self.table.has_changed()
     }
 
     /// Applies an entry's command. A retry returns the result of the first attempt.
-    #[doc(hidden)]
     pub fn apply_entry(&mut self, index: u64, proposal: &Proposal) -> Result<u64, Rejection> {
         let name = format!("client/{:016x}", proposal.client);
         let remembered: Option<Remembered> = self.table.get(&name);
@@ -316,7 +305,6 @@ impl Metadata {
         self.table.put("cluster".to_string(), &cluster);
     }
 
-    #[doc(hidden)]
     pub fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
         if adds_data(command) && self.has_rule(Rule::ResultCodes) && self.table.bytes() > BYTES_MAX {
             return Err(Refused::Full);
@@ -477,7 +465,6 @@ impl Metadata {
 }
 
 /// Computes the placement from a plan and the changes since its initial assignment.
-#[doc(hidden)]
 pub fn placement(plan: &Plan, arrangement: Arrangement) -> Result<Placement, PlacementError> {
     let initial = if arrangement.moving.is_empty() { Placement::new } else { Placement::dealt };
     initial(plan.epoch, &plan.nodes, plan.replication, plan.partitions)?.arranged(arrangement)

@@ -48,7 +48,6 @@ impl Cluster {
 
 impl Metadata {
     /// Switches to a new cluster id and a fresh epoch, for recovery.
-    #[doc(hidden)]
     pub fn follow(&mut self, id: u64, from: LogPosition) {
         let Some(before) = self.table.get::<Cluster>("cluster") else { return };
         // Rows may exist for keyspaces that this node never learned of, so their ids must not be reused.
@@ -64,13 +63,11 @@ impl Metadata {
         self.refresh_caches();
     }
 
-    #[doc(hidden)]
     pub fn recovered_from(&self) -> Option<LogPosition> {
         self.table.get::<Cluster>("cluster")?.recovered_from
     }
 
     /// The names of the history records after a log index, without those of restarts and comparisons, which change nothing.
-    #[doc(hidden)]
     pub fn changes_after(&self, index: u64) -> Vec<String> {
         let matters = |name: &&str| {
             let done = self.table.get::<StoredChange>(name).and_then(|change| change.done);

@@ -19,7 +19,6 @@ use serde::de::DeserializeOwned;
 
 /// Named JSON documents, with an incremental hash.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Table {
     documents: BTreeMap<String, Bytes>,
     hash: u64,
@@ -41,7 +40,6 @@ impl Table {
     /// Parses a document; `None` if it does not exist.
     ///
     /// Tables are validated when loaded, so a parse failure is a bug and panics.
-    #[doc(hidden)]
     pub fn get<T: DeserializeOwned>(&self, name: &str) -> Option<T> {
         let document = self.documents.get(name)?;
         Some(
@@ -54,7 +52,6 @@ impl Table {
         self.documents.contains_key(name)
     }
 
-    #[doc(hidden)]
     pub fn put<T: Serialize>(&mut self, name: String, document: &T) {
         let document = serde_json::to_vec(document).expect("documents serialize to JSON");
         self.put_bytes(name, document.into());
@@ -70,7 +67,6 @@ impl Table {
         self.changed.insert(name);
     }
 
-    #[doc(hidden)]
     pub fn remove(&mut self, name: &str) {
         if let Some(before) = self.documents.remove(name) {
             self.hash = self.hash.wrapping_sub(hash(name, &before));
@@ -80,39 +76,33 @@ impl Table {
     }
 
     /// The documents whose names start with `prefix` and sort after `after`.
-    #[doc(hidden)]
     pub fn scan<'t>(&'t self, prefix: &'t str, after: &str) -> impl Iterator<Item = (&'t str, &'t Bytes)> {
         let begin = if after < prefix { Bound::Included(prefix) } else { Bound::Excluded(after) };
         let behind = self.documents.range::<str, _>((begin, Bound::Unbounded));
         behind.take_while(move |(name, _)| name.starts_with(prefix)).map(|(name, document)| (name.as_str(), document))
     }
 
-    #[doc(hidden)]
     pub fn hash(&self) -> u64 {
         self.hash
     }
 
     /// Total size of all names and documents.
-    #[doc(hidden)]
     pub fn bytes(&self) -> usize {
         self.bytes
     }
 
     /// The documents changed since the last call; `None` marks a deletion.
-    #[doc(hidden)]
     pub fn take_changed(&mut self) -> Vec<(String, Option<Bytes>)> {
         let changed = std::mem::take(&mut self.changed);
         changed.into_iter().map(|name| (name.clone(), self.documents.get(&name).cloned())).collect()
     }
 
     /// Whether something has changed since the last call of `take_changed`.
-    #[doc(hidden)]
     pub fn has_changed(&self) -> bool {
         !self.changed.is_empty()
     }
 
     /// Serializes the table as length-prefixed names and documents.
-    #[doc(hidden)]
     pub fn encode(&self) -> Bytes {
         let mut bytes = Vec::new();
         for (name, document) in &self.documents {
@@ -125,7 +115,6 @@ impl Table {
     }
 
     /// Deserializes a table, with every document marked as changed.
-    #[doc(hidden)]
     pub fn decode(bytes: &Bytes) -> Result<Self, Unreadable> {
         let cut = || Unreadable { name: "the snapshot".to_string(), reason: "unexpected end of data".to_string() };
         let mut table = Self::default();

@@ -21,7 +21,6 @@ use super::records::{Conflict, Keyspace};
 use super::state::Metadata;
 
 /// The name of the data model of tables.
-#[doc(hidden)]
 pub const TABLE_MODEL: &str = "table";
 
 /// A description has room for 25 indexes with their projections, and for 50 tags.
@@ -33,7 +32,6 @@ const INDEX_ATTRIBUTES_MAX: usize = 8;
 const ARCHIVE_MARK: &str = "#deleted-";
 
 /// The definition of a table.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TableDefinition {
     /// The log index that stored it. In a command, that of the definition to replace, or 0 for a new table.
@@ -83,7 +81,6 @@ impl TableDefinition {
 
 impl Metadata {
     /// Refuses a command that would erase a table with deletion protection.
-    #[doc(hidden)]
     pub fn check_unprotected(&self, command: &Command) -> Result<(), Refused> {
         let (Command::DropKeyspace { name }
         | Command::ArchiveTable { name, .. }

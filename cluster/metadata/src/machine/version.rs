@@ -67,13 +67,11 @@ fn protocol_version_for(cluster_version: u32) -> u32 {
 }
 
 /// The highest protocol version of a build that supports nothing beyond a cluster version.
-#[doc(hidden)]
 pub fn newest_protocol_version_of(cluster_version: u32) -> u32 {
     PROTOCOL_VERSIONS.iter().find(|(version, _)| *version > cluster_version).map_or(u32::MAX, |(_, needs)| needs - 1)
 }
 
 /// The newest cluster version that all these members support.
-#[doc(hidden)]
 pub fn newest_supported<'a>(members: impl Iterator<Item = &'a Member>) -> u32 {
     let oldest = members.map(|member| member.speaks).min().unwrap_or(u32::MAX);
     PROTOCOL_VERSIONS.iter().rfind(|(_, needs)| *needs <= oldest).map_or(BASE_VERSION, |(version, _)| *version)

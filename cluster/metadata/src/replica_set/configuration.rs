@@ -132,7 +132,6 @@ impl Configuration {
     }
 
     /// Whether both differ at most in their epoch.
-    #[doc(hidden)]
     pub fn has_same_members(&self, other: &Self) -> bool {
         (&self.serving, &self.next, &self.backlogs) == (&other.serving, &other.next, &other.backlogs)
     }

@@ -24,7 +24,6 @@ const LOOKED_AT_MAX: usize = 128;
 ///
 /// A node of weight 0 is emptied. Unless `evenly`, only the partitions of such nodes move. Shares are computed for the default
 /// replication factor. At least `owners_min` nodes keep or get a partition, for keyspaces with a higher factor.
-#[doc(hidden)]
 pub fn moves(
     owners: &[NodeId],
     zones: &Zones,

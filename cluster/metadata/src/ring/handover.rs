@@ -20,13 +20,11 @@ const FIRST_VERSION: u32 = 3;
 
 /// The current and next replication factor; equal unless it is changing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Factor {
     pub now: usize,
     pub next: usize,
 }
 
-#[doc(hidden)]
 impl Factor {
     pub fn stable(replication: usize) -> Self {
         Self { now: replication, next: replication }
@@ -34,7 +32,6 @@ impl Factor {
 }
 
 /// Backlogs by replication factor, partition and member.
-#[doc(hidden)]
 pub type Backlogs = BTreeMap<(usize, PartitionId, NodeId), Backlog>;
 
 /// Partitions in which a member has the same backlog.
@@ -68,7 +65,6 @@ struct ScopedEpochs {
 
 /// The hand-over record of a placement.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Handover {
     pending: Vec<Pending>,
     /// By keyspace id. Overrides the keyspace's own record, which a node may know from another epoch.
@@ -88,7 +84,6 @@ pub struct Handover {
     scoped: Option<ScopedEpochs>,
 }
 
-#[doc(hidden)]
 impl Handover {
     pub fn at_version(self, version: u32) -> Self {
         Self { cluster_version: (version > FIRST_VERSION).then_some(version), ..self }

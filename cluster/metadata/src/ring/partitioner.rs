@@ -12,7 +12,6 @@ use super::token::PartitionId;
 const HAS_PARTITIONER: u32 = 1 << 28;
 
 /// A rule that assigns keys to partitions.
-#[doc(hidden)]
 pub trait Partitioner: Debug + Send + Sync + RefUnwindSafe {
     /// The partition of `key` in a ring of `partitions` partitions.
     fn partition_of(&self, key: &[u8], partitions: u32) -> PartitionId;
@@ -41,13 +40,11 @@ impl PartialEq for CustomPartitioner {
 impl Eq for CustomPartitioner {}
 
 /// Sets the flag in a keyspace id.
-#[doc(hidden)]
 pub fn with_partitioner(keyspace: u32) -> u32 {
     keyspace | HAS_PARTITIONER
 }
 
 /// Whether a node needs the keyspace's definition before it can place a key.
-#[doc(hidden)]
 pub fn has_partitioner(keyspace: u32) -> bool {
     keyspace & HAS_PARTITIONER != 0
 }

@@ -30,7 +30,6 @@ use crate::replica_set::{Disk, NewDisk, must_read_locally};
 pub const MAX_PARTITIONS: u32 = 65_536;
 
 /// The id of the default keyspace. Named keyspaces have higher ids.
-#[doc(hidden)]
 pub const DATA_KEYSPACE: u32 = 1;
 
 /// Invalid placement parameters.
@@ -87,7 +86,6 @@ pub struct Placement {
 
 /// How a placement differs from its initial assignment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Arrangement {
     /// The owner of each partition; empty if none has ever moved.
     pub owners: Vec<NodeId>,
@@ -123,7 +121,6 @@ impl Placement {
     }
 
     /// Like [`Self::new`], but some members may own nothing. While partitions move, the members are their old and new owners.
-    #[doc(hidden)]
     pub fn dealt(epoch: u64, members: &[NodeId], replication: usize, partitions: u32) -> Result<Self, PlacementError> {
         let members = checked_members(members, replication, partitions)?;
         let owners = deal(&members, partitions as usize);
@@ -131,7 +128,6 @@ impl Placement {
     }
 
     /// Fails unless every member can own a partition.
-    #[doc(hidden)]
     pub fn check_enough_partitions(&self) -> Result<(), PlacementError> {
         check_enough_partitions(self.owners.len() as u32, self.members.len())
     }
@@ -154,7 +150,6 @@ impl Placement {
     }
 
     /// Applies the changes made since the initial assignment.
-    #[doc(hidden)]
     pub fn arranged(self, arrangement: Arrangement) -> Result<Self, PlacementError> {
         let Arrangement { owners, moving, new_disks, zones, handover } = arrangement;
         let is_stable = moving.is_empty() && !handover.as_ref().is_some_and(Handover::is_resizing);
@@ -174,7 +169,6 @@ impl Placement {
     }
 
     /// How this placement differs from its initial assignment.
-    #[doc(hidden)]
     pub fn arrangement(&self) -> Arrangement {
         let is_dealt = self.owners == deal(&self.members, self.owners.len());
         let owners = if is_dealt { Vec::new() } else { self.owners.clone() };
@@ -228,7 +222,6 @@ impl Placement {
     }
 
     /// Sets the rule that assigns keys to partitions.
-    #[doc(hidden)]
     pub fn partitioned_by(self, partitioner: Option<Arc<dyn Partitioner>>) -> Self {
         Self { partitioner: partitioner.map(CustomPartitioner), ..self }
     }
@@ -259,7 +252,6 @@ impl Placement {
     }
 
     /// The nodes' failure domains.
-    #[doc(hidden)]
     pub fn zones(&self) -> &Zones {
         &self.zones
     }
@@ -270,7 +262,6 @@ impl Placement {
     }
 
     /// Whether two nodes are in the same data centre.
-    #[doc(hidden)]
     pub fn is_near(&self, one: NodeId, other: NodeId) -> bool {
         self.zones.centre(one) == self.zones.centre(other)
     }
@@ -324,7 +315,6 @@ impl Placement {
 
     /// Whether a node must read a partition before the current move ends: it does not hold it yet, or stays in a set that shrinks, as a
     /// whole or in its data centre.
-    #[doc(hidden)]
     pub fn arrives(&self, partition: PartitionId, node: NodeId) -> bool {
         let now = self.replicas(partition);
         let next = self.next_replicas(partition);
@@ -388,7 +378,6 @@ impl Placement {
     }
 
     /// The partitions that can have keys from `from` to `until` (empty for no end).
-    #[doc(hidden)]
     pub fn of_range(&self, from: &[u8], until: &[u8]) -> impl Iterator<Item = PartitionId> + Clone + use<> {
         let range = self.partitioner.as_ref().and_then(|it| it.0.partitions_of_range(from, until, self.partitions()));
         let (first, last) = range.map_or((0, (self.partitions() - 1) as u16), |it| (it.start().0, it.end().0));

@@ -29,14 +29,12 @@ pub fn is_zone_name(name: &str) -> bool {
 }
 
 /// The data centre that a zone belongs to.
-#[doc(hidden)]
 pub fn data_centre(zone: &str) -> &str {
     zone.split_once('/').map_or(zone, |(centre, _)| centre)
 }
 
 /// The zones of those nodes that have one.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Zones {
     names: BTreeMap<NodeId, String>,
     /// Indexed by node id.
@@ -173,7 +171,6 @@ pub(super) fn owners_of_zones(owners: impl IntoIterator<Item = NodeId>, zones: &
 }
 
 /// The preference lists of all partitions, concatenated, with `count` nodes each.
-#[doc(hidden)]
 pub fn preference_lists(owners: &[NodeId], zones: &Zones, count: usize) -> Vec<NodeId> {
     let owned = owners_of_zones(owners.iter().copied(), zones);
     let mut met = Met::new(zones, count, owned.len());

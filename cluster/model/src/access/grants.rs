@@ -53,7 +53,6 @@ pub enum Need<'k> {
 
 impl<'k> Need<'k> {
     /// The keyspace that it concerns, or the empty string.
-    #[doc(hidden)]
     pub fn keyspace(self) -> &'k str {
         match self {
             Self::Describe(name) | Self::Read(name) | Self::Write(name) | Self::ReadWrite(name) | Self::Admin(name) => {

@@ -38,7 +38,6 @@ pub trait SecurityHooks: Send + Sync + 'static {
 
 /// A node's access control settings.
 #[derive(Clone)]
-#[doc(hidden)]
 pub struct Security {
     pub policy: Policy,
     pub hooks: Arc<dyn SecurityHooks>,
@@ -64,7 +63,6 @@ pub struct AuditEvent {
 
 impl AuditEvent {
     /// An action that access control allowed.
-    #[doc(hidden)]
     pub fn allowed(
         principal: String,
         action: String,
@@ -76,7 +74,6 @@ impl AuditEvent {
     }
 
     /// An action that access control refused.
-    #[doc(hidden)]
     pub fn denied(
         principal: String,
         action: String,

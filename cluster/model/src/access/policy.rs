@@ -123,7 +123,6 @@ impl Default for Policy {
 impl Policy {
     /// Identifies the caller. `stored` returns the principals and the time, or `None` if the principals may be too old. `latest`
     /// returns them however old they are, because a node's certificate must work without a metadata quorum.
-    #[doc(hidden)]
     pub fn authenticate(
         &self,
         credential: &Credential,
@@ -184,7 +183,6 @@ fn unconfirmed() -> Error {
 #[derive(Debug, Clone)]
 pub struct Caller {
     who: Who,
-    #[doc(hidden)]
     pub address: Option<SocketAddr>,
 }
 
@@ -197,14 +195,12 @@ enum Who {
 }
 
 impl Caller {
-    #[doc(hidden)]
     pub const NODE: Self = Self::of(Who::Node);
 
     const fn of(who: Who) -> Self {
         Self { who, address: None }
     }
 
-    #[doc(hidden)]
     pub fn at(self, address: Option<SocketAddr>) -> Self {
         Self { address, ..self }
     }
@@ -219,7 +215,6 @@ impl Caller {
         }
     }
 
-    #[doc(hidden)]
     pub fn is_anonymous(&self) -> bool {
         matches!(self.who, Who::Anonymous)
     }
@@ -232,7 +227,6 @@ impl Caller {
         }
     }
 
-    #[doc(hidden)]
     pub fn require(&self, need: Need<'_>) -> Result<(), Error> {
         let denied = || {
             Error::invalid(ErrorCode::PermissionDenied, format!("permission denied: `{}` needs {need}", self.name()))

@@ -95,12 +95,10 @@ impl FromIterator<(String, Principal)> for Principals {
 }
 
 impl Principals {
-    #[doc(hidden)]
     pub fn count(&self) -> usize {
         self.by_name.len()
     }
 
-    #[doc(hidden)]
     pub fn with_revocations(self, revocations: BTreeMap<String, u64>) -> Self {
         Self { revocations, ..self }
     }

@@ -11,7 +11,6 @@ const HIDDEN: &str = "(hidden)";
 
 impl<'k> Need<'k> {
     /// What it takes to read the metadata record with this name.
-    #[doc(hidden)]
     pub fn of_record(name: &'k str) -> Self {
         let mut segments = name.split('/');
         match segments.next().unwrap_or_default() {
@@ -26,7 +25,6 @@ impl<'k> Need<'k> {
     }
 
     /// What it takes to list the records with this prefix. A listing omits the records that the caller may not read.
-    #[doc(hidden)]
     pub fn of_prefix(prefix: &'k str) -> Self {
         match Self::of_record(prefix) {
             Self::Describe("") => Self::Authentication,
@@ -59,7 +57,6 @@ impl Caller {
     }
 
     /// Hides a key of this keyspace unless the caller may read it.
-    #[doc(hidden)]
     pub fn redact_key(&self, keyspace: &str, key: &mut bytes::Bytes) {
         if !self.may(Need::Read(keyspace)) {
             *key = HIDDEN.into();

@@ -66,7 +66,6 @@ pub enum NotACell {
 
 /// The end offsets of a key's row, family and column; 0 for a part that the key lacks.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Scopes {
     pub row: usize,
     pub family: usize,
@@ -75,7 +74,6 @@ pub struct Scopes {
 
 /// What a complete key addresses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Place {
     /// This and the next two variants are delete markers.
     Row,
@@ -85,7 +83,6 @@ pub enum Place {
     Cell(u64),
 }
 
-#[doc(hidden)]
 impl Scopes {
     /// Parses a possibly partial key. An unterminated part counts as absent.
     pub fn of(key: &[u8]) -> Self {
@@ -215,7 +212,6 @@ pub(super) fn escape(part: &[u8]) -> Bytes {
 }
 
 /// Extracts the row key from a possibly partial key.
-#[doc(hidden)]
 pub fn row_of(key: &[u8]) -> Bytes {
     match Scopes::of(key).row {
         0 => Bytes::copy_from_slice(key),

@@ -120,19 +120,16 @@ impl Layout {
     }
 
     /// The range that contains a key or key prefix. Split points have no zero byte, so they compare directly with encoded keys.
-    #[doc(hidden)]
     pub fn range_of(&self, key: &[u8]) -> usize {
         self.splits.partition_point(|split| split.as_bytes() <= key)
     }
 
     /// The last range below an exclusive end key. An empty key means no upper bound.
-    #[doc(hidden)]
     pub fn range_before(&self, key: &[u8]) -> usize {
         if key.is_empty() { self.splits.len() } else { self.splits.partition_point(|split| split.as_bytes() < key) }
     }
 
     /// The partition that stores a range.
-    #[doc(hidden)]
     pub fn partition_of_range(&self, range: usize, partitions: u32) -> u16 {
         (range as u64 * u64::from(partitions) / (self.splits.len() as u64 + 1)) as u16
     }
@@ -143,7 +140,6 @@ impl Layout {
     }
 
     /// Validates a key for a write. A deletion may name a family that this node does not know yet.
-    #[doc(hidden)]
     pub fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), NotACell> {
         let scopes = check(key, !is_value)?;
         let name = scopes.family_name(key);

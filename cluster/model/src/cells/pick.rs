@@ -16,7 +16,6 @@ use crate::versioning::Stamp;
 
 /// The decision for one cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Picked {
     /// Returned to the client.
     Taken,
@@ -28,7 +27,6 @@ pub enum Picked {
 
 /// Filters a stream of cells for a selection.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct Picker<'s> {
     selection: &'s Selection,
     retention: &'s Retention,
@@ -48,7 +46,6 @@ pub struct Picker<'s> {
     skip: Option<Vec<u8>>,
 }
 
-#[doc(hidden)]
 impl<'s> Picker<'s> {
     /// Starts at the beginning of the selection.
     pub fn new(selection: &'s Selection, retention: &'s Retention, now_micros: u64, whole: bool) -> Self {

@@ -23,7 +23,6 @@ use crate::versioning::Stamp;
 const GRACE_MICROS: (u64, u64) = (2_000_000, 600_000_000);
 
 /// Scans all cells of a partition. `T` identifies the stored version of a cell.
-#[doc(hidden)]
 pub struct Reclaimer<T> {
     retention: Arc<Retention>,
     now_micros: u64,
@@ -45,7 +44,6 @@ pub struct Reclaimer<T> {
     gone: Vec<(Bytes, T)>,
 }
 
-#[doc(hidden)]
 impl<T> Reclaimer<T> {
     pub fn new(retention: Arc<Retention>, now_micros: u64, (closed, purged): (u64, u64)) -> Self {
         Self {

@@ -23,7 +23,6 @@ const BASE: u32 = VERSIONS_MAX + 1;
 
 /// The limits that a family had until they were raised.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Former {
     pub family: String,
     pub until_micros: u64,
@@ -31,7 +30,6 @@ pub struct Former {
     pub limits: Family,
 }
 
-#[doc(hidden)]
 impl Former {
     /// The limits that a change raises or removes; `None` if there are none.
     pub fn of_change(family: &str, before: Family, after: Family, at_micros: u64) -> Option<Self> {
@@ -65,7 +63,6 @@ impl Former {
 
 /// The layout of a wide keyspace with the former limits of its families, oldest first.
 #[derive(Debug, Clone, Default)]
-#[doc(hidden)]
 pub struct Retention {
     pub layout: Layout,
     pub history: Vec<Former>,
@@ -84,7 +81,6 @@ pub(super) enum Verdict {
 #[derive(Debug, Default)]
 pub(super) struct Counts([(u32, Option<Stamp>); FORMER_MAX]);
 
-#[doc(hidden)]
 impl Retention {
     fn of<'r>(&'r self, family: &'r str) -> impl Iterator<Item = &'r Former> {
         self.history.iter().filter(move |former| former.family == family).take(FORMER_MAX)

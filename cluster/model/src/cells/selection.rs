@@ -124,7 +124,6 @@ impl Selection {
 
     /// Normalizes a selection from any source: sorts and deduplicates the columns, and narrows a single-row read to the range from
     /// the first column to the last.
-    #[doc(hidden)]
     pub fn ordered(mut self) -> Self {
         self.columns.sort_unstable();
         let mut before = Bytes::new();
@@ -164,7 +163,6 @@ impl Selection {
     }
 
     /// If this selection resumes a column with a version limit: that column from its start, through its last cell on this page.
-    #[doc(hidden)]
     pub fn resumed_column(&self, retention: &Retention, page: &[(Bytes, Bytes)]) -> Option<Self> {
         let column = Scopes::of(&self.from).column;
         if column == 0 || column == self.from.len() || !retention.counts(&self.from) {
@@ -178,20 +176,17 @@ impl Selection {
     }
 
     /// Whether the first key names a row. A paging token may point between two rows.
-    #[doc(hidden)]
     pub fn starts_at_a_row(&self) -> bool {
         Scopes::of(&self.from).row > 0
     }
 
     /// Whether all selected keys are in one row. Such a selection is read forwards.
-    #[doc(hidden)]
     pub fn is_single_row(&self) -> bool {
         let row = Scopes::of(&self.from).row;
         row > 0 && !self.until.is_empty() && self.until[..] <= behind(&self.from[..row])[..]
     }
 
     /// Validates the request's limits.
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), String> {
         if self.limit == 0 || self.limit as usize > crate::limits::MAX_SCAN_ROWS {
             return Err(format!(

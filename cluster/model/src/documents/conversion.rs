@@ -14,13 +14,11 @@ use super::shape::{Reshape, Syntax};
 
 /// One of the two schema versions of a migration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Side {
     Old,
     New,
 }
 
-#[doc(hidden)]
 impl Side {
     pub fn other(self) -> Self {
         if self == Self::Old { Self::New } else { Self::Old }
@@ -29,7 +27,6 @@ impl Side {
 
 /// What a document's content says about its schema version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Inferred {
     /// It is the same in both versions.
     Either,
@@ -52,7 +49,6 @@ impl Conversion {
         Self::with_syntax(changes, Syntax::Arrays)
     }
 
-    #[doc(hidden)]
     pub fn with_syntax(changes: &[Reshape], syntax: Syntax) -> Self {
         Self { forward: changes.to_vec(), backward: changes.iter().rev().map(Reshape::inverse).collect(), syntax }
     }
@@ -67,7 +63,6 @@ impl Conversion {
     }
 
     /// Converts a document from the other version to `target`; `None` if that changes nothing.
-    #[doc(hidden)]
     pub fn convert(&self, document: &[u8], target: Side) -> Result<Option<Bytes>, String> {
         let text = json::text(document).map_err(|error| error.to_string())?;
         let converted = self.run(text, target)?;
@@ -83,7 +78,6 @@ impl Conversion {
     }
 
     /// Infers the version of a document that has no stored or stated one.
-    #[doc(hidden)]
     pub fn infer(&self, document: &[u8]) -> Inferred {
         let Ok(text) = json::text(document) else { return Inferred::Either };
         let is_affected = |side: Side| !matches!(self.run(text, side.other()), Ok(Cow::Borrowed(_)));
@@ -103,7 +97,6 @@ impl Conversion {
     }
 
     /// Infers the version of the path in a filter.
-    #[doc(hidden)]
     pub fn infer_path(&self, path: &str) -> Inferred {
         let Ok(steps) = path_steps(path) else { return Inferred::Either };
         let follow = |changes: &[Reshape]| {
@@ -118,7 +111,6 @@ impl Conversion {
     }
 
     /// Whether no path means one thing in the old version and another in the new one.
-    #[doc(hidden)]
     pub fn is_self_describing(&self) -> bool {
         Reshape::check_disjoint(&self.forward).is_ok()
     }
@@ -136,7 +128,6 @@ impl Conversion {
 }
 
 /// Whether two documents are equal apart from member order and notation.
-#[doc(hidden)]
 pub fn are_same(one: &[u8], other: &[u8]) -> bool {
     json::text(one).ok().zip(json::text(other).ok()).is_some_and(|(one, other)| is_same(one, other))
 }

@@ -39,7 +39,6 @@ impl Decimal {
     }
 
     /// `None` if it is written with a fraction, or exceeds 64 bits.
-    #[doc(hidden)]
     pub fn as_integer(self) -> Option<i64> {
         self.digits.try_into().ok().filter(|_| self.scale == 0)
     }

@@ -42,7 +42,6 @@ const HASHED: u8 = 0x02;
 const END: [u8; 2] = [0, 0];
 
 /// How an index reads the values of its keyspace. The keyspace's data model says which applies.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ValueFormat {
     Json,
@@ -65,7 +64,6 @@ pub struct IndexDefinition {
 
 impl IndexDefinition {
     /// The range index on the attributes of a table's key, whose paths need no validation.
-    #[doc(hidden)]
     pub fn of_table_key(paths: Vec<String>) -> Self {
         Self { paths, range: true, each: false }
     }
@@ -97,20 +95,17 @@ impl IndexDefinition {
     }
 
     /// Validates an index before it is proposed. Members apply only [`IndexDefinition::check`], which must never change.
-    #[doc(hidden)]
     pub fn check_new(&self) -> Result<(), DocumentError> {
         self.paths.iter().try_for_each(|path| Pointer::of_input(path).map(drop))
     }
 
     /// Whether changing the value at `path` can change this index's entries.
-    #[doc(hidden)]
     pub fn depends_on(&self, path: &str) -> bool {
         let both = self.pointers().ok().zip(Pointer::of_path(path).ok());
         both.is_some_and(|(own, other)| own.iter().any(|own| own.overlaps(&other)))
     }
 
     /// Whether this index is on `path`, in either notation.
-    #[doc(hidden)]
     pub fn is_on(&self, path: &str) -> bool {
         let other = Self::from(IndexOn { path: path.to_string(), range: self.range, each: self.each });
         self.pointers().ok().zip(other.pointers().ok()).is_some_and(|(own, other)| own == other)
@@ -151,7 +146,6 @@ impl IndexDefinition {
     }
 
     /// The value that no other document may have if the index is unique. As in SQL, a missing or null part exempts a document.
-    #[doc(hidden)]
     pub fn unique_value(&self, document: &[u8]) -> Option<Vec<u8>> {
         let mut root = Json::of(json::text(document).ok()?);
         let mut parts = Vec::new();
@@ -177,7 +171,6 @@ impl IndexDefinition {
     }
 
     /// The entries of a document under its key, each with its value: a summary for the overflow entry, and otherwise empty.
-    #[doc(hidden)]
     pub fn entries(&self, format: ValueFormat, key: &[u8], document: &[u8]) -> BTreeMap<Bytes, Bytes> {
         let values = self.values(format, document);
         let value = |place: &[u8]| if place == [ANYWHERE] { summarise(&values) } else { Bytes::new() };
@@ -219,7 +212,6 @@ fn collect(
 }
 
 /// Builds an entry: the escaped place, a terminator that it cannot contain, and the key.
-#[doc(hidden)]
 pub fn entry(place: &[u8], key: &[u8]) -> Bytes {
     let mut entry = Vec::with_capacity(2 * place.len() + END.len() + key.len());
     write_entry(place, key, &mut entry);
@@ -227,7 +219,6 @@ pub fn entry(place: &[u8], key: &[u8]) -> Bytes {
 }
 
 /// Appends an [`entry`].
-#[doc(hidden)]
 pub fn write_entry(place: &[u8], key: &[u8], out: &mut impl Extend<u8>) {
     out.extend(escape(place).chain(END).chain(key.iter().copied()));
 }
@@ -251,7 +242,6 @@ fn truncated_place(entry: &[u8]) -> Option<&[u8]> {
 }
 
 /// Extracts the document key from an entry; `None` if the entry is malformed.
-#[doc(hidden)]
 pub fn key_of(entry: &Bytes) -> Option<Bytes> {
     let mut at = 0;
     while entry.get(at..at + 2)? != END {
@@ -299,7 +289,6 @@ pub(super) fn scalar_bounds(
 
 /// An index query.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Query {
     format: ValueFormat,
     on: IndexDefinition,
@@ -310,7 +299,6 @@ pub struct Query {
     is_in_value_order: bool,
 }
 
-#[doc(hidden)]
 impl Query {
     /// The number of [`Query::ranges`].
     pub const PARTS: usize = 2;

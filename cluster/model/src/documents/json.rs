@@ -96,13 +96,11 @@ pub(super) fn position(
 
 /// How the arrays and objects of a JSON text nest.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Nesting {
     pub(super) depth: usize,
     pub containers: usize,
 }
 
-#[doc(hidden)]
 impl Nesting {
     pub fn of(text: &str) -> Self {
         let (mut found, mut depth, mut is_string, mut bytes) = (Self::default(), 0usize, false, text.bytes());
@@ -295,7 +293,6 @@ impl<'de> Visitor<'de> for Members {
 }
 
 /// Decodes a document or patch as UTF-8 and strips a byte order mark. Does not validate the JSON.
-#[doc(hidden)]
 pub fn text(bytes: &[u8]) -> Result<&str, DocumentError> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
         DocumentError::Malformed(format!("the document is not valid UTF-8 at byte {}", error.valid_up_to()))

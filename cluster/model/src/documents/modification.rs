@@ -13,7 +13,6 @@ use super::{Decimal, DocumentError, Patch};
 
 /// See the module.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub enum Modification {
     Patch(Patch),
     /// Adds to the number at a path; the empty path is the whole value.
@@ -23,7 +22,6 @@ pub enum Modification {
     },
 }
 
-#[doc(hidden)]
 impl Modification {
     /// Rejects what is malformed regardless of the current value.
     pub fn check(&self) -> Result<(), DocumentError> {

@@ -115,7 +115,6 @@ impl std::fmt::Display for Pointer {
 }
 
 /// The member names and array positions of a path, such as `items.0.name` or `/items/0/name`.
-#[doc(hidden)]
 pub fn path_steps(path: &str) -> Result<Vec<String>, DocumentError> {
     Pointer::of_input(path).map(|pointer| pointer.0)
 }

@@ -73,7 +73,6 @@ impl Refinement {
         Ok(self)
     }
 
-    #[doc(hidden)]
     pub fn has_filters(&self) -> bool {
         !self.filters.is_empty()
     }

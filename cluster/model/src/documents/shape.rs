@@ -21,7 +21,6 @@ const CHANGES_MAX: usize = 16;
 
 /// How a dotted path is read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Syntax {
     /// Below cluster version 3: `[]` is part of a name.
     Plain,
@@ -132,7 +131,6 @@ impl Reshape {
     /// Validates a step before it is proposed.
     ///
     /// These rules are not part of [`Self::check`], which members run on committed entries and must decide alike in every version.
-    #[doc(hidden)]
     pub fn check_new(changes: &[Self]) -> Result<(), DocumentError> {
         Self::check(changes)?;
         for (number, change) in (1..).zip(changes) {
@@ -202,7 +200,6 @@ impl Reshape {
     }
 
     /// The paths whose values change.
-    #[doc(hidden)]
     pub fn paths(&self) -> Vec<&str> {
         match self {
             Self::Move { from, to } => vec![from, to],
@@ -345,7 +342,6 @@ impl Reshape {
 }
 
 /// The part of a path before its first `[]`.
-#[doc(hidden)]
 pub fn outside_arrays(path: &str) -> &str {
     if path.starts_with('/') { path } else { path.split("[]").next().unwrap_or(path) }
 }

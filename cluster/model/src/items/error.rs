@@ -11,7 +11,6 @@ pub type Result<T> = std::result::Result<T, Error>;
 /// The type of an [`Error`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
-#[allow(missing_docs, reason = "they are DynamoDB's names, without `Exception`")]
 pub enum ErrorKind {
     Validation,
     Serialization,
@@ -43,9 +42,7 @@ pub enum ErrorKind {
 /// Why a request failed.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Error {
-    #[doc(hidden)]
     pub kind: ErrorKind,
-    #[doc(hidden)]
     pub message: String,
     /// Whether PutItem, UpdateItem and DeleteItem put the message in the envelope of [`Error::constraints`].
     is_of_request: bool,
@@ -64,62 +61,51 @@ impl Error {
         self.kind
     }
 
-    #[doc(hidden)]
     pub fn invalid(message: impl Into<String>) -> Self {
         Self::new(ErrorKind::Validation, message)
     }
 
-    #[doc(hidden)]
     pub fn parameter(problem: impl AsRef<str>) -> Self {
         Self::invalid(format!("One or more parameter values were invalid: {}", problem.as_ref()))
     }
 
-    #[doc(hidden)]
     pub fn constraints(violations: &[String]) -> Self {
         let plural = if violations.len() == 1 { "" } else { "s" };
         Self::invalid(format!("{} validation error{plural} detected: {}", violations.len(), violations.join("; ")))
     }
 
-    #[doc(hidden)]
     pub fn unsupported(what: &str) -> Self {
         Self::invalid(format!("Stormglass does not support {what}"))
     }
 
-    #[doc(hidden)]
     pub fn not_found(what: Option<String>) -> Self {
         let what = what.map(|what| format!(": {what} not found")).unwrap_or_default();
         Self::new(ErrorKind::ResourceNotFound, format!("Requested resource not found{what}"))
     }
 
-    #[doc(hidden)]
     pub fn corrupt(what: &str) -> Self {
         Self::new(ErrorKind::InternalServerError, format!("cannot decode {what}"))
     }
 
     /// Marks what is wrong with the request alone, whatever the table holds.
-    #[doc(hidden)]
     pub fn of_request(self) -> Self {
         Self { is_of_request: self.kind == ErrorKind::Validation, ..self }
     }
 
     /// As a write of one item reports it.
-    #[doc(hidden)]
     pub fn of_single_write(self) -> Self {
         if self.is_of_request { Self::constraints(&[self.message]) } else { self }
     }
 
-    #[doc(hidden)]
     pub fn with(self, name: &'static str, value: Option<Json>) -> Self {
         Self { detail: value.map(|value| Box::new((name, value))), ..self }
     }
 
     /// Whether another attempt may succeed, and this one has changed nothing.
-    #[doc(hidden)]
     pub fn is_transient(&self) -> bool {
         matches!(self.kind, ErrorKind::ProvisionedThroughputExceeded | ErrorKind::ServiceUnavailable)
     }
 
-    #[doc(hidden)]
     pub fn status(&self) -> u16 {
         match self.kind {
             ErrorKind::InternalServerError => 500,
@@ -129,7 +115,6 @@ impl Error {
     }
 
     /// As one of the reasons of a cancelled transaction, or the error of one statement of a batch.
-    #[doc(hidden)]
     pub fn into_reason(self) -> Json {
         let code = match self.kind {
             ErrorKind::Validation => "ValidationError".to_string(),
@@ -141,7 +126,6 @@ impl Error {
         reason
     }
 
-    #[doc(hidden)]
     pub fn into_json(self) -> Json {
         use ErrorKind as Kind;
         let namespace = match self.kind {

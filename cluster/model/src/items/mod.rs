@@ -11,8 +11,6 @@
 //!
 //! This package does no I/O, and is not a stable API.
 
-#![doc(hidden)]
-
 pub mod change;
 pub mod draft;
 pub mod error;

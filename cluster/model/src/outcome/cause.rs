@@ -2,7 +2,6 @@
 //! Released codes cannot be split, because programs branch on them. Older builds send no cause.
 
 /// Why a request failed although the nodes work. Where several replicas give one, the greatest counts.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Cause {
     /// The consistency level needs a replica in the coordinator's data centre, which has none.

@@ -141,7 +141,6 @@ impl ErrorCode {
     }
 
     /// The code with this name, if this build knows it.
-    #[doc(hidden)]
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|code| code.as_str() == name)
     }

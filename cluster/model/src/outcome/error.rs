@@ -31,10 +31,8 @@ pub struct Error {
     /// A description and a remedy, for people.
     pub message: String,
     /// Whether the request was invalid, was refused, or timed out. One code can have several kinds.
-    #[doc(hidden)]
     pub kind: FailureKind,
     /// What lies behind a general code, if the node has said so.
-    #[doc(hidden)]
     pub cause: Option<Cause>,
 }
 
@@ -65,31 +63,26 @@ impl Error {
     }
 
     /// The same error with another code.
-    #[doc(hidden)]
     pub fn with_code(self, code: ErrorCode) -> Self {
         Self { code, ..self }
     }
 
     /// The same error with another cause.
-    #[doc(hidden)]
     pub fn with_cause(self, cause: impl Into<Option<Cause>>) -> Self {
         Self { cause: cause.into(), ..self }
     }
 
     /// The same error with another outcome.
-    #[doc(hidden)]
     pub fn with_outcome(self, outcome: Outcome) -> Self {
         Self { outcome, ..self }
     }
 
     /// The same error with another message.
-    #[doc(hidden)]
     pub fn with_message(self, message: String) -> Self {
         Self { message, ..self }
     }
 
     /// Makes the outcome unknown if an earlier step may have applied the request.
-    #[doc(hidden)]
     pub fn unknown_if(self, may_have_applied: bool) -> Self {
         if may_have_applied { Self { outcome: Outcome::Unknown, ..self } } else { self }
     }

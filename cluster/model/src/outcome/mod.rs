@@ -33,17 +33,14 @@ pub struct Reported<T> {
 }
 
 impl<T> Reported<T> {
-    #[doc(hidden)]
     pub fn new(result: Result<T, Error>, report: Option<ConsistencyReport>) -> Self {
         Self { result, report }
     }
 
-    #[doc(hidden)]
     pub fn map<U>(self, convert: impl FnOnce(T) -> U) -> Reported<U> {
         self.and_then(|value| Ok(convert(value)))
     }
 
-    #[doc(hidden)]
     pub fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Error>) -> Reported<U> {
         Reported { result: self.result.and_then(convert), report: self.report }
     }

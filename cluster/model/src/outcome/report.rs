@@ -76,14 +76,12 @@ impl ConsistencyReport {
     }
 
     /// Forgets the responses of these replicas.
-    #[doc(hidden)]
     pub fn await_answers(&mut self, replicas: &[NodeId]) {
         let silent = Answer { said: Said::Nothing, after_micros: None, repaired: false };
         self.answers.extend(replicas.iter().map(|replica| (*replica, silent.clone())));
     }
 
     /// Records the first response of `node`. Later ones are ignored.
-    #[doc(hidden)]
     pub fn note(&mut self, node: NodeId, said: Said, after_micros: u64) {
         if let Some(answer) = self.answers.get_mut(&node)
             && answer.said == Said::Nothing
@@ -93,7 +91,6 @@ impl ConsistencyReport {
         }
     }
 
-    #[doc(hidden)]
     pub fn note_repaired(&mut self, node: NodeId) {
         if let Some(answer) = self.answers.get_mut(&node) {
             answer.repaired = true;

@@ -25,7 +25,6 @@ pub enum FailureKind {
 
 impl FailureKind {
     /// The kind of an error that is not about the request itself.
-    #[doc(hidden)]
     pub fn of(code: ErrorCode) -> Self {
         match code {
             ErrorCode::Timeout => Self::Timeout,
@@ -35,7 +34,6 @@ impl FailureKind {
         }
     }
 
-    #[doc(hidden)]
     pub fn to_wire(self) -> u32 {
         match self {
             Self::Other => 0,
@@ -46,7 +44,6 @@ impl FailureKind {
         }
     }
 
-    #[doc(hidden)]
     pub fn from_wire(number: u32) -> Self {
         match number {
             1 => Self::BadRequest,
@@ -95,7 +92,6 @@ impl ErrorCode {
     }
 
     /// Appends this code to a message.
-    #[doc(hidden)]
     pub fn attach(self, message: &str) -> String {
         format!("{message} [{self}]")
     }
@@ -112,13 +108,11 @@ impl ErrorCode {
 
 impl Said {
     /// A replica's refusal, for a consistency report.
-    #[doc(hidden)]
     pub fn refusal(error: &Error) -> Self {
         Self::Refused(error.to_reason())
     }
 
     /// The message of a refusal, without its code.
-    #[doc(hidden)]
     pub fn refusal_message(&self) -> Option<&str> {
         let Self::Refused(reason) = self else { return None };
         Some(ErrorCode::detach(reason).0)

@@ -20,7 +20,6 @@ const FRESH: Duration = Duration::from_secs(10);
 
 /// Clock offset samples of the peers.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct ClockWatch {
     peers: usize,
     tolerated_micros: u64,
@@ -38,7 +37,6 @@ pub struct ClockWatch {
 
 /// The state of this node's clock relative to its peers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Standing {
     /// This node and the peers that agree with it form a majority.
     InStep,
@@ -48,7 +46,6 @@ pub enum Standing {
     Unknown,
 }
 
-#[doc(hidden)]
 impl ClockWatch {
     /// A watch over `peers` other nodes.
     pub fn new(peers: usize, max_clock_offset: Duration) -> Self {

@@ -19,14 +19,12 @@ struct Binding {
 }
 
 /// The causal context that a reader of this key gets.
-#[doc(hidden)]
 pub fn context_of_key(seen: &VersionVector, keyspace: &str, key: &[u8]) -> Bytes {
     let binding = Binding { fingerprint: Some(fingerprint(keyspace, key)) };
     [&binding.encode_to_vec()[..], &seen.encode()].concat().into()
 }
 
 /// Whether the context was read from another key. A malformed context is left to the replica, which decodes it.
-#[doc(hidden)]
 pub fn is_context_of_other_key(context: &[u8], keyspace: &str, key: &[u8]) -> bool {
     let bound = Binding::decode(context).ok().and_then(|binding| binding.fingerprint);
     bound.is_some_and(|bound| bound != fingerprint(keyspace, key))

@@ -25,11 +25,9 @@ pub enum Expiry {
 }
 
 /// The stored form: microseconds since 1970, or `None` for never.
-#[doc(hidden)]
 pub type Expires = Option<NonZeroU64>;
 
 /// Whether a value has expired at `now`.
-#[doc(hidden)]
 pub fn has_expired(expires: Expires, now: impl FnOnce() -> WallTime) -> bool {
     expires.is_some_and(|expires| expires.get() <= now().micros)
 }
@@ -38,13 +36,11 @@ impl Expiry {
     /// The longest TTL: 50 years. A version cannot express a time after the year 2112.
     pub const TTL_MAX: Duration = Duration::from_secs(50 * 365 * 86_400);
 
-    #[doc(hidden)]
     pub fn of_stored(expires: Expires) -> Self {
         expires.map_or(Self::Never, |micros| Self::At(WallTime { micros: micros.get() }))
     }
 
     /// The inverse of [`Expiry::of_stored`].
-    #[doc(hidden)]
     pub fn time(self) -> Expires {
         match self {
             Self::Never => None,
@@ -54,7 +50,6 @@ impl Expiry {
     }
 
     /// The stored form of a write at `now`; an error if it is too far ahead.
-    #[doc(hidden)]
     pub fn stored(self, now: WallTime) -> Result<Expires, &'static str> {
         let ttl = match self {
             Self::Never => return Ok(None),
@@ -72,7 +67,6 @@ impl Expiry {
 /// An [`Expiry`] in a request, in microseconds.
 #[derive(Clone, Copy, PartialEq, prost::Message, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[doc(hidden)]
 pub struct EncodedExpiry {
     #[prost(uint64, optional, tag = "1")]
     after: Option<u64>,

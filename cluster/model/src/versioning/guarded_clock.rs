@@ -21,7 +21,6 @@ use std::time::Duration;
 use stormglass_world::{Instant, NodeId, WallTime};
 
 /// How long a jump that most nodes share is ignored. It covers several polls of a time server.
-#[doc(hidden)]
 pub const HOLD: Duration = Duration::from_secs(300);
 
 /// The guarded time loses one part in this many while it slews back.
@@ -35,7 +34,6 @@ const REPLIES_DUE: Duration = Duration::from_secs(1);
 
 /// Both times of a node at one moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Readings {
     pub wall: WallTime,
     pub guarded: WallTime,
@@ -53,7 +51,6 @@ struct Sample {
 
 /// See the module. Offsets are microseconds from the monotonic clock.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct GuardedClock {
     tolerated: u64,
     hold: Duration,
@@ -78,7 +75,6 @@ fn micros(time: Duration) -> u64 {
     u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }
 
-#[doc(hidden)]
 impl GuardedClock {
     /// `reached` is a guarded time of an earlier process. The clock does not start below it.
     pub fn new(now: Instant, wall: WallTime, reached: WallTime, (tolerated, hold): (Duration, Duration)) -> Self {

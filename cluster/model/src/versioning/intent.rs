@@ -28,7 +28,6 @@ pub struct TransactionId {
 const LOW_BITS: u64 = (1 << 48) - 1;
 
 impl TransactionId {
-    #[doc(hidden)]
     pub fn new(partition: u16, coordinator: NodeId, origin: u64, number: u64) -> Self {
         Self {
             high: u64::from(partition) << 48 | origin & LOW_BITS,
@@ -36,22 +35,18 @@ impl TransactionId {
         }
     }
 
-    #[doc(hidden)]
     pub fn partition(self) -> u16 {
         (self.high >> 48) as u16
     }
 
-    #[doc(hidden)]
     pub fn coordinator(self) -> NodeId {
         NodeId((self.low >> 48) as u16)
     }
 
-    #[doc(hidden)]
     pub fn to_bytes(self) -> [u8; 16] {
         (u128::from(self.high) << 64 | u128::from(self.low)).to_be_bytes()
     }
 
-    #[doc(hidden)]
     pub fn from_bytes(bytes: [u8; 16]) -> Self {
         let both = u128::from_be_bytes(bytes);
         Self { high: (both >> 64) as u64, low: both as u64 }
@@ -66,7 +61,6 @@ impl fmt::Display for TransactionId {
 
 /// The transaction that holds a key.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
-#[doc(hidden)]
 pub struct Holder {
     #[prost(message, required, tag = "1")]
     pub transaction: TransactionId,
@@ -75,7 +69,6 @@ pub struct Holder {
     pub since: u64,
 }
 
-#[doc(hidden)]
 impl Holder {
     pub fn is_older_than(&self, other: &Self) -> bool {
         (self.since, self.transaction) < (other.since, other.transaction)
@@ -84,7 +77,6 @@ impl Holder {
 
 /// See the module.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Intent {
     pub holder: Holder,
     /// The version and value after a commit. `None` if the transaction only reads the key.
@@ -107,7 +99,6 @@ pub(super) struct StoredIntent {
     expires_micros: u64,
 }
 
-#[doc(hidden)]
 impl Intent {
     /// The value that a commit would write.
     pub fn value(&self) -> Option<&Tagged> {

@@ -12,7 +12,6 @@
 use super::ReadRow;
 
 /// Whether `row` equals or supersedes `other`.
-#[doc(hidden)]
 pub fn covers(row: &ReadRow, other: &ReadRow) -> bool {
     match (&row.siblings, &other.siblings) {
         (Some(_), Some(_)) => matches!(merge(Some(row), other, 0), Merged::Held),
@@ -22,7 +21,6 @@ pub fn covers(row: &ReadRow, other: &ReadRow) -> bool {
 
 /// The result of merging an incoming row into the stored one.
 #[derive(Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Merged {
     /// The stored row wins.
     Held,
@@ -33,7 +31,6 @@ pub enum Merged {
 }
 
 /// `row` without its purged siblings, if it has any. `complete` is the row of a replica whose GC watermark is `closed`.
-#[doc(hidden)]
 pub fn without_purged(row: &ReadRow, complete: Option<&ReadRow>, closed: u64) -> Option<ReadRow> {
     let siblings = row.siblings.as_deref().filter(|siblings| siblings.has_value_within(0..closed))?;
     let kept = siblings.without_purged(complete.and_then(|row| row.siblings.as_deref()), closed);
@@ -41,7 +38,6 @@ pub fn without_purged(row: &ReadRow, complete: Option<&ReadRow>, closed: u64) ->
 }
 
 /// Merges two rows. Incoming siblings older than the GC watermark `closed` are ignored: they are already stored or were replaced.
-#[doc(hidden)]
 pub fn merge(held: Option<&ReadRow>, incoming: &ReadRow, closed: u64) -> Merged {
     let Some(held) = held else { return Merged::Incoming };
     if let (Some(own), Some(other)) = (&held.siblings, &incoming.siblings) {

@@ -17,14 +17,12 @@
 
 mod clock_watch;
 mod context;
-#[doc(hidden)]
 pub mod digests;
 mod expiry;
 mod guarded_clock;
 mod hybrid_clock;
 mod intent;
 mod merge;
-#[doc(hidden)]
 pub mod merkle_tree;
 mod outbox;
 mod receipts;
@@ -53,7 +51,6 @@ pub use stamp::{NotAStamp, Stamp};
 pub use stamp_bound::{CeilingNeed, StampBound};
 
 /// The encoding of a message, in [transient](stormglass_world::transient) memory.
-#[doc(hidden)]
 pub fn encode_transient(message: &impl prost::Message) -> bytes::Bytes {
     stormglass_world::transient::build(message.encoded_len(), |buffer| message.encode_raw(buffer))
 }

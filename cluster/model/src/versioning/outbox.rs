@@ -20,7 +20,6 @@ const BYTES_MAX: usize = 1 << 20;
 
 /// One committed change, in an outbox, in a feed or on the wire.
 #[derive(Clone, PartialEq, Eq, Message)]
-#[doc(hidden)]
 pub struct StoredChange {
     /// Empty in an outbox.
     #[prost(bytes = "bytes", tag = "1")]
@@ -47,7 +46,6 @@ pub struct StoredChange {
     pub transaction_changes: u32,
 }
 
-#[doc(hidden)]
 impl StoredChange {
     pub fn version(&self) -> Stamp {
         Stamp { time: self.version_time, node: NodeId(self.version_node as u16) }
@@ -56,7 +54,6 @@ impl StoredChange {
 
 /// What made a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Cause {
     Write,
     Transaction { id: TransactionId, changes: u32 },
@@ -65,7 +62,6 @@ pub enum Cause {
 
 /// See the module.
 #[derive(Clone, PartialEq, Eq, Message)]
-#[doc(hidden)]
 pub struct Outbox {
     /// Oldest first.
     #[prost(message, repeated, tag = "1")]
@@ -76,7 +72,6 @@ fn expires_micros(value: Option<&Tagged>) -> u64 {
     value.and_then(|value| value.expires).map_or(0, NonZeroU64::get)
 }
 
-#[doc(hidden)]
 impl Outbox {
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()

@@ -24,7 +24,6 @@ const RESULTS_BYTES_MAX: Limit<usize> = Limit::new("bytes of results in the rece
 
 /// Identifies one attempt of a write.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Message)]
-#[doc(hidden)]
 pub struct RequestId {
     /// Drawn at each start of the coordinator.
     #[prost(fixed64, tag = "1")]
@@ -42,7 +41,6 @@ pub struct RequestId {
     pub deadline: u64,
 }
 
-#[doc(hidden)]
 impl RequestId {
     /// A client that numbers its own write leaves this many attempts to each node that it asks.
     pub const ATTEMPTS_OF_NODE: u32 = 1 << 16;
@@ -50,7 +48,6 @@ impl RequestId {
 
 /// The result of an applied write.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Applied {
     pub version: Stamp,
     /// The value that the client is told. `None` also if it was too large to keep.
@@ -62,7 +59,6 @@ pub struct Applied {
 
 /// What a row says about an attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Status {
     /// It has not been applied, and may be.
     Open,
@@ -75,7 +71,6 @@ pub enum Status {
 
 /// See the module.
 #[derive(Clone, PartialEq, Message)]
-#[doc(hidden)]
 pub struct Receipts {
     #[prost(message, repeated, tag = "1")]
     ledgers: Vec<Ledger>,
@@ -130,7 +125,6 @@ impl Receipt {
     }
 }
 
-#[doc(hidden)]
 impl Receipts {
     /// The receipts of a row.
     pub fn of(row: Option<&ReadRow>) -> Self {

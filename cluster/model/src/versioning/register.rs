@@ -24,7 +24,6 @@ const EARLIER_TIME: u64 = 10_000_000 << 12;
 
 /// The CASPaxos metadata of a row.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Agreed {
     /// The epoch in which the row was proposed.
     pub epoch: u64,
@@ -56,7 +55,6 @@ pub(super) struct Attachments {
 
 /// A value with its schema version and expiry.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Tagged {
     pub value: Bytes,
     /// Identifies the migration whose new structure the value has; 0 for none. Written only from cluster version 3 on.
@@ -64,7 +62,6 @@ pub struct Tagged {
     pub expires: Expires,
 }
 
-#[doc(hidden)]
 impl Tagged {
     pub fn plain(value: Bytes) -> Self {
         Self { value, migration: 0, expires: None }
@@ -103,7 +100,6 @@ pub(super) struct StoredAgreed {
     outbox: Bytes,
 }
 
-#[doc(hidden)]
 impl Agreed {
     /// The metadata of a new write that replaces `before`.
     pub fn after(before: Option<&ReadRow>, epoch: u64, version: Stamp) -> Self {

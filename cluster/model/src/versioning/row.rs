@@ -93,7 +93,6 @@ impl Row {
     }
 
     /// The result is [transient](stormglass_world::transient).
-    #[doc(hidden)]
     pub fn encode_expiring(&self, expires: Expires) -> Bytes {
         encode_transient(&self.store(expires))
     }
@@ -137,7 +136,6 @@ impl Row {
 /// A decoded row with its original bytes. Replicas forward those bytes unchanged, because re-encoding would strip fields added by
 /// newer versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct ReadRow {
     pub row: Row,
     pub stored: Bytes,
@@ -148,7 +146,6 @@ pub struct ReadRow {
     pub expires: Expires,
 }
 
-#[doc(hidden)]
 impl ReadRow {
     pub fn decode(stored: Bytes) -> Result<Self, MalformedRow> {
         match Row::decode_plain(&stored) {

@@ -21,7 +21,6 @@ use stormglass_world::NodeId;
 use super::{MalformedRow, Stamp};
 
 /// Maximum size of one sibling. A row with one sibling per replica must fit in a message.
-#[doc(hidden)]
 pub const VALUE_BYTES_MAX: usize = 1 << 20;
 
 /// Limits on the total size and the number of the siblings that a new write leaves in place.
@@ -30,7 +29,6 @@ const KEPT_MAX: usize = 100;
 
 /// The identity under which a replica creates dots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub struct Actor {
     pub node: NodeId,
     /// The disk id.
@@ -42,12 +40,10 @@ pub struct Actor {
 
 /// A version vector: the latest time observed from each actor.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct VersionVector(BTreeMap<Actor, u64>);
 
 /// All values of a key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Siblings {
     seen: VersionVector,
     values: BTreeMap<(Actor, u64), Bytes>,
@@ -59,7 +55,6 @@ pub struct Siblings {
     "the key already has {0} siblings (concurrent versions), which reach the limit of their number or size; read it, then write \
      with the returned context"
 )]
-#[doc(hidden)]
 pub struct TooMany(usize);
 
 #[derive(Clone, PartialEq, Message)]
@@ -95,7 +90,6 @@ impl StoredDot {
     }
 }
 
-#[doc(hidden)]
 impl VersionVector {
     fn covers(&self, (actor, time): (Actor, u64)) -> bool {
         self.0.get(&actor).is_some_and(|seen| *seen >= time)
@@ -120,7 +114,6 @@ impl VersionVector {
     }
 }
 
-#[doc(hidden)]
 impl Siblings {
     /// Applies a client's write, unless it is a retry. `time` is the coordinator's hybrid time, and `promised` the GC watermark.
     pub fn apply(

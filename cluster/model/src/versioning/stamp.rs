@@ -19,11 +19,9 @@ pub struct Stamp {
 
 impl Stamp {
     /// The version in the row of a key that has had an intent, but no write.
-    #[doc(hidden)]
     pub const NEVER: Self = Self { time: 0, node: NodeId(0) };
 
     /// The hybrid time of a wall clock reading with counter 0.
-    #[doc(hidden)]
     pub fn time_of_wall(micros: u64) -> u64 {
         micros.min(u64::MAX >> COUNTER_BITS) << COUNTER_BITS
     }

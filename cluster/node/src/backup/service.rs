@@ -133,7 +133,6 @@ impl Backups {
     }
 
     /// Records the last attempt of a scheduled task, for the system tables.
-    #[doc(hidden)]
     pub fn note_task(&self, task: &'static str, failure: Option<String>) {
         self.backups().task_failures.insert(task, failure);
     }

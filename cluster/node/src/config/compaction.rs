@@ -16,7 +16,6 @@ pub fn parse_compaction(text: &str) -> Result<Strategy, String> {
 }
 
 /// Like [`parse_compaction`], but also takes `fifo`, which drops data and so suits only an embedded engine.
-#[doc(hidden)]
 pub fn parse_strategy(text: &str) -> Result<Strategy, String> {
     let kind = kind(text);
     if !["leveled", "tiered", "lazy_leveled", "fifo"].contains(&kind.as_str()) {
@@ -35,7 +34,6 @@ pub fn parse_strategy(text: &str) -> Result<Strategy, String> {
 }
 
 /// Converts either YAML form to the text that the parsers take.
-#[doc(hidden)]
 pub fn strategy_text(value: &Value) -> Result<String, String> {
     let expected = || "expected a strategy, as in `leveled,fanout=5` or `{ kind: leveled, fanout: 5 }`".to_string();
     let scalar = |value: &Value| match value {

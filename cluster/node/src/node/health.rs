@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use engine::{Db, Error, Options};
 use stormglass_world::any::BoxFuture;
-use stormglass_world::{AnyWorld, DiskError, DiskErrorKind};
+use stormglass_world::{DiskError, DiskErrorKind};
 
 use super::{Node, Parts};
 use crate::metadata::FOLDER;
@@ -115,11 +115,7 @@ impl Parts {
             let data = &context.config.data;
             for (db, directory) in [(context.db(), data.clone()), (context.group.db().clone(), data.join(FOLDER))] {
                 db.probe_disk().await?;
-                Db::open_read_only(AnyWorld::new(context.world.clone()), &directory, Options::default())
-                    .await?
-                    .0
-                    .close()
-                    .await?;
+                Db::open_read_only(context.world.clone(), &directory, Options::default()).await?.0.close().await?;
             }
             if self.service.handlers.monitor.has_room().await {
                 Ok(())

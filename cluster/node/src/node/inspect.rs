@@ -53,7 +53,6 @@ impl Node {
     }
 
     /// The engine that holds its rows, for a simulator's checks.
-    #[doc(hidden)]
     pub fn engine(&self) -> engine::Db {
         self.context().db()
     }

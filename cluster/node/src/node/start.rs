@@ -9,7 +9,7 @@ use engine::{Db, Recovery};
 use stormglass_group::upgrade::fixed_ring;
 use stormglass_group::{ConfiguredNodes, Group};
 use stormglass_world::any::BoxFuture;
-use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, World, probe};
+use stormglass_world::{AnyClusterWorld, Clock, World, probe};
 
 use super::Parts;
 use super::inbox::Inbox;
@@ -177,7 +177,7 @@ struct Opened {
 
 async fn open_engine(world: &AnyClusterWorld, config: &NodeConfig) -> Result<Opened, engine::Error> {
     let has_copied_log = file_copy::has_copied_log(world.disk(), &config.data).await;
-    let (db, recovery) = Db::open(AnyWorld::new(world.clone()), &config.data, config.engine_options()).await?;
+    let (db, recovery) = Db::open(world.clone(), &config.data, config.engine_options()).await?;
     Ok(Opened { db, recovery, has_copied_log })
 }
 

@@ -30,8 +30,6 @@
 //! This package does no I/O, and is not a stable API. In the node, `replica/acceptor.rs` persists promises and rows, and
 //! `coordinator/caspaxos/proposal.rs` exchanges the messages.
 
-#![doc(hidden)]
-
 mod acceptor;
 mod batch;
 #[cfg(test)]

@@ -72,7 +72,6 @@ pub(crate) use fitness::{HUNG_AFTER, disk_fault};
 pub(crate) use indexes::{
     AGENDA, ActiveRanges, Due, IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace,
 };
-#[doc(hidden)]
 pub use invariants::{expect_durable_votes, watch_rows};
 pub(crate) use inventory::range_of;
 pub use keys::readable_key;

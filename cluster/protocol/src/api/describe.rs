@@ -10,7 +10,6 @@ use crate::message::Message;
 
 /// What a request does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum RequestClass {
     Get,
     Put,
@@ -25,7 +24,6 @@ pub enum RequestClass {
 }
 
 /// The class and the name of the request in a frame; `None` for any other frame.
-#[doc(hidden)]
 pub fn describe_request(frame: &Bytes) -> Option<(RequestClass, &'static str)> {
     use RequestClass::{Administration, Delete, Feed, Get, Put, Scan, Status, Transaction};
     let (_, Message::Request(encoded)) = Message::decode(frame.clone()).ok()? else { return None };

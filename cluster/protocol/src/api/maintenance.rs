@@ -32,14 +32,12 @@ pub struct MaintenanceReport {
 }
 
 impl MaintenanceReport {
-    #[doc(hidden)]
     pub fn new(bytes_before: u64, bytes_after: u64, blocks_healed: u64, corruption: Option<String>) -> Self {
         Self { bytes_before, bytes_after, blocks_healed, corruption }
     }
 }
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct MaintenanceRequest {
     pub maintenance: MaintenanceTask,
     pub id: u64,
@@ -47,7 +45,6 @@ pub struct MaintenanceRequest {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[doc(hidden)]
 pub enum MaintenanceReply {
     Working,
     Done(MaintenanceReport),

@@ -10,7 +10,6 @@
 mod codec;
 mod describe;
 pub mod maintenance;
-#[doc(hidden)]
 pub mod requests;
 
 pub use describe::{RequestClass, describe_request};

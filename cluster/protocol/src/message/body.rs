@@ -146,7 +146,6 @@ impl ReplicaRequest {
 
 impl ReplicaReply {
     /// Its size on the wire, without the header.
-    #[doc(hidden)]
     pub fn encoded_len(&self) -> usize {
         wire::ReplicaReply::from(self.clone()).encoded_len()
     }

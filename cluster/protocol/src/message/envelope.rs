@@ -124,7 +124,6 @@ struct Envelope {
 
 impl Message {
     /// The frame of this message.
-    #[doc(hidden)]
     pub fn encode(self, header: Header) -> Bytes {
         self.encode_with(header, None)
     }
@@ -204,7 +203,6 @@ impl Message {
     }
 
     /// Decodes a frame. Byte fields share the frame's memory.
-    #[doc(hidden)]
     pub fn decode(frame: Bytes) -> Result<(Header, Self), MalformedMessage> {
         // In place, because an envelope is large and `Envelope::decode` would move it twice.
         let mut envelope = Envelope::default();

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 
 use stormglass_world::ClientId;
 
-#[doc(hidden)]
 pub const WINDOW: u64 = 128;
 const CLIENTS_MAX: usize = 100_000;
 

@@ -41,7 +41,6 @@ pub struct GroupMessage {
 
 /// The wire form of [`MessageBody`], variant by variant.
 #[derive(Clone, PartialEq, prost::Oneof)]
-#[allow(missing_docs, reason = "the variants are documented on `MessageBody`")]
 pub enum Said {
     #[prost(message, tag = "10")]
     PreVote(Candidacy),
@@ -73,7 +72,6 @@ pub enum Said {
 
 /// The end of a candidate's log.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct Candidacy {
     /// The last entry.
     #[prost(uint64, tag = "1")]
@@ -88,7 +86,6 @@ pub struct Candidacy {
 
 /// Raft AppendEntries.
 #[derive(Clone, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct Append {
     /// The index of the preceding entry.
     #[prost(uint64, tag = "1")]
@@ -106,7 +103,6 @@ pub struct Append {
 
 /// A rejected append, with a hint at where the follower's log may match the leader's.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct Conflict {
     /// The `previous_index` of the rejected append.
     #[prost(uint64, tag = "1")]
@@ -121,7 +117,6 @@ pub struct Conflict {
 
 /// A leader heartbeat.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct Heartbeat {
     /// The commit index.
     #[prost(uint64, tag = "1")]
@@ -133,7 +128,6 @@ pub struct Heartbeat {
 
 /// A chunk of a snapshot.
 #[derive(Clone, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct Piece {
     /// The last log index included in the snapshot.
     #[prost(uint64, tag = "1")]
@@ -160,7 +154,6 @@ pub struct Piece {
 
 /// Acknowledges snapshot chunks.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct Received {
     /// The last log index included in the snapshot.
     #[prost(uint64, tag = "1")]
@@ -186,7 +179,6 @@ pub struct Entry {
 
 /// The payload of a log entry.
 #[derive(Clone, PartialEq, prost::Oneof)]
-#[doc(hidden)]
 pub enum Does {
     /// A command of the state machine.
     #[prost(bytes = "bytes", tag = "3")]
@@ -232,7 +224,6 @@ pub struct IdentityReply {
 
 /// Which process sends its identity, and to which. Older builds leave it empty.
 #[derive(Debug, Clone, Default, PartialEq)]
-#[doc(hidden)]
 pub struct Responder {
     /// The disk whose message is answered; 0 if unknown. Frames are routed by name, so a response to a copy reaches the original.
     pub to_disk: u64,
@@ -246,7 +237,6 @@ pub struct Responder {
 
 /// The highest committed index that disks have acknowledged. It is sent with a [`GroupMessage`], and stored.
 #[derive(Clone, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct Acknowledgements {
     /// The cluster whose log the indexes refer to.
     #[prost(fixed64, tag = "103")]
@@ -266,7 +256,6 @@ pub struct Acknowledgements {
 
 /// The hash of a member's metadata at an applied index.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct StateHash {
     #[prost(uint64, tag = "1")]
     pub index: u64,
@@ -276,7 +265,6 @@ pub struct StateHash {
 
 /// One disk of [`Acknowledgements`].
 #[derive(Clone, Copy, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct Acknowledgement {
     #[prost(uint32, tag = "1")]
     node: u32,
@@ -286,14 +274,12 @@ pub struct Acknowledgement {
     index: u64,
 }
 
-#[doc(hidden)]
 impl Acknowledgement {
     pub fn new(node: NodeId, disk: u64, index: u64) -> Self {
         Self { node: node.0.into(), disk, index }
     }
 }
 
-#[doc(hidden)]
 impl Acknowledgements {
     pub fn is_empty(&self) -> bool {
         self.disks.is_empty() && self.leader.is_none() && self.history.is_empty() && self.recovered_from.is_none()

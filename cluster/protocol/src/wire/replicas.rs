@@ -34,9 +34,7 @@ pub struct ReplicaPut {
 }
 
 impl ReplicaPut {
-    #[doc(hidden)]
     pub const ORIGIN_NEW: u32 = 1;
-    #[doc(hidden)]
     pub const ORIGIN_REPAIR: u32 = 2;
 }
 

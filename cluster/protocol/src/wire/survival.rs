@@ -5,7 +5,6 @@ use stormglass_metadata::LogPosition;
 
 /// A member's state, in its response to a probe.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
-#[doc(hidden)]
 pub struct PeerState {
     #[prost(message, required, tag = "1")]
     pub log: LogPosition,
@@ -20,7 +19,6 @@ pub struct PeerState {
 
 /// How far one process of a node has durably acknowledged writes.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message, serde::Serialize, serde::Deserialize)]
-#[doc(hidden)]
 pub struct Mark {
     /// Chosen at random when the process opens the data.
     #[prost(fixed64, tag = "1")]

@@ -99,14 +99,12 @@ impl Machine {
     }
 
     /// Whether `message` proves that this node has lost entries that it acknowledged: a heartbeat commits no further than that.
-    #[doc(hidden)]
     pub fn is_rolled_back(&self, message: &Message) -> bool {
         matches!(message.body, MessageBody::Heartbeat { committed, .. } if committed > self.log.last_index())
             && message.term >= self.hard_state.term
     }
 
     /// The first entry up to `applied` that a current leader's `message` would replace. Raft rules that out unless a disk lost entries.
-    #[doc(hidden)]
     pub fn first_contradiction(&self, message: &Message, applied: u64) -> Option<u64> {
         let MessageBody::Append { previous_index, previous_term, entries, .. } = &message.body else { return None };
         let index = if self.log.term_at(*previous_index).is_some_and(|own| own != *previous_term) {

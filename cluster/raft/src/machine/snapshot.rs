@@ -55,7 +55,6 @@ impl Machine {
     }
 
     /// The followers that have not acknowledged the log up to `index`. Compacting it may leave them in need of a new snapshot.
-    #[doc(hidden)]
     pub fn followers_behind(&self, index: u64) -> Vec<NodeId> {
         let Role::Leader(leadership) = &self.role else { return Vec::new() };
         leadership.progress.iter().filter(|(_, progress)| progress.held < index).map(|(node, _)| *node).collect()

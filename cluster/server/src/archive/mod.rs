@@ -13,8 +13,6 @@
 //!   store, status, error                   the trait for object stores; what the metrics show
 //! ```
 
-#![doc(hidden)]
-
 mod catalog;
 mod download;
 mod error;

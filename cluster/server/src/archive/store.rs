@@ -13,7 +13,6 @@ pub(crate) const CONCURRENCY: usize = 4;
 
 /// An entry of a listing.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub struct Object {
     /// The whole name.
     pub name: String,

@@ -33,7 +33,6 @@ mod queries;
 mod request_ids;
 mod response;
 mod schemas;
-#[doc(hidden)]
 pub mod tasks;
 mod transactions;
 mod typed_target;
@@ -131,14 +130,12 @@ impl Listener {
     }
 
     /// Adds the node's backup tasks to the metrics.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_backups(self, backups: crate::archive::Status) -> Self {
         Self { backups, ..self }
     }
 
     /// Lets every web page use it.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_any_origin(mut self) -> Self {
         self.site.admits_any_origin = true;

@@ -162,7 +162,6 @@ impl Batch {
 
     /// Declares that every key was read as its precondition expects, at `sequence` or later. The committer then looks only for newer
     /// writes, which are in the memtable, and does not read the tables again.
-    #[doc(hidden)]
     #[must_use]
     pub fn as_read_at(mut self, sequence: Sequence) -> Self {
         self.read_at = Some(sequence);

@@ -17,7 +17,6 @@ struct Hold<'a> {
 
 impl Db {
     /// Calls `poll`, and commits the writes that it starts as one group. It must not block.
-    #[doc(hidden)]
     pub fn in_one_commit<T>(&self, poll: impl FnOnce() -> T) -> T {
         let _hold = Hold::new(&self.handle.core);
         poll()

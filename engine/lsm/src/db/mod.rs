@@ -94,13 +94,11 @@ pub use latency::LatencyStatistics;
 pub(crate) use open::{blame, is_nameless, relied_on};
 pub use options::{Durability, Options};
 pub use pressure::{Backlog, BacklogPart};
-#[doc(hidden)]
 pub use reader::Reader;
 pub use reclaim::Reclaimer;
 pub use relink::relink;
 pub use scrub::{LiveTable, QuarantinedBlock};
 pub use set_aside::TableSetAside;
-#[doc(hidden)]
 pub use shadow::{Delayer, Races, Shadow, WriteWatcher, check_recovery};
 pub use snapshot::Snapshot;
 pub use statistics::{LevelStatistics, MergeStatistics, Statistics};

@@ -27,8 +27,8 @@ pub struct Reader<'a> {
     at: Sequence,
 }
 
-#[doc(hidden)]
 impl Db {
+    /// A reader of the present state, for several point reads.
     pub fn reader(&self) -> Reader<'_> {
         Reader::new(&self.handle)
     }

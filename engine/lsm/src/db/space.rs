@@ -74,13 +74,11 @@ const RESERVE_RETRY_AFTER: Duration = Duration::from_millis(30);
 impl Db {
     /// Like [`Db::write`], but also accepted on a full disk while the reserved space lasts. For the small records that an application must
     /// store before it can delete data.
-    #[doc(hidden)]
     pub async fn write_using_reserve(&self, batch: Batch) -> Result<Sequence, Error> {
         self.handle.write_using_reserve(batch).await
     }
 
     /// Whether puts are rejected, or the last flush or compaction has found no space.
-    #[doc(hidden)]
     pub fn is_short_of_space(&self) -> bool {
         self.handle.core.is_short_of_space()
     }

@@ -72,19 +72,16 @@ impl Db {
     }
 
     /// How long the syncs of the WAL have taken.
-    #[doc(hidden)]
     pub fn sync_latencies(&self) -> LatencyHistogram {
         self.handle.core.watchdog.syncs.histogram()
     }
 
     /// How long a small write has to wait for its sync at least, judging by recent commits. Zero unless every commit syncs.
-    #[doc(hidden)]
     pub fn sync_floor(&self) -> Duration {
         self.handle.core.watchdog.sync_floor.lock().unwrap_or_else(PoisonError::into_inner).get()
     }
 
     /// How long compactions and flushes have paused for commits that were waiting for the disk.
-    #[doc(hidden)]
     pub fn compaction_pauses(&self) -> Duration {
         Duration::from_micros(self.handle.core.counters.compaction_pause_micros.load(Ordering::Relaxed))
     }

@@ -40,13 +40,11 @@ impl AnyClock {
     }
 
     /// Within each poll of `future`, this clock repeats its first reading until a sleep ends or [`Self::read_again`] is called.
-    #[doc(hidden)]
     pub fn read_once_per_poll<F: Future>(&self, future: F) -> impl Future<Output = F::Output> + use<F> {
         ReadOncePerPoll { future, clock: self.identity() }
     }
 
     /// Like `now`, but never a repeated reading. For the end of a latency, and for a check that must notice a pause of the process.
-    #[doc(hidden)]
     pub fn read_again(&self) -> Instant {
         let Some(shared) = self.shared() else { return self.0.now() };
         let Some((before, wall)) = shared.times else { return self.times(shared).0 };

@@ -48,7 +48,7 @@ impl AnyWorld {
         world.into_any_world()
     }
 
-    #[doc(hidden)]
+    /// Erases the type of `world`, even if it is erased already.
     pub fn wrap(world: impl World) -> Self {
         Self(Arc::new(Parts {
             clock: AnyClock::new(world.clock().clone()),
@@ -109,20 +109,18 @@ impl AnyClusterWorld {
         world.into_any_cluster_world()
     }
 
-    #[doc(hidden)]
+    /// Erases the type of `world`, even if it is erased already.
     pub fn wrap(world: impl ClusterWorld) -> Self {
         let network = AnyNetwork::new(world.network().clone());
         Self(Arc::new(ClusterParts { network, world: AnyWorld::new(world) }))
     }
 
     /// Starts a task that serves requests. It is detached, and it [reads the clock once in each poll](AnyClock::read_once_per_poll).
-    #[doc(hidden)]
     pub fn spawn_request(&self, name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
         self.tasks().spawn_detached(name, self.clock().read_once_per_poll(future));
     }
 
     /// The same for one that probably never waits: see [`Tasks::spawn_eager`].
-    #[doc(hidden)]
     pub fn spawn_brief_request(&self, name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
         Tasks::spawn_eager(self.tasks(), name, self.clock().read_once_per_poll(future));
     }

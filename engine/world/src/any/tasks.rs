@@ -28,7 +28,6 @@ impl AnyTasks {
     }
 
     /// Like `spawn`, without the handle and its allocation.
-    #[doc(hidden)]
     pub fn spawn_detached(&self, name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
         self.0.spawn_detached(name, Box::pin(future));
     }

@@ -21,7 +21,6 @@ const STATES_MAX: usize = 4;
 
 /// The positions of a call's two events in the history.
 #[derive(Debug, Clone, Copy)]
-#[doc(hidden)]
 pub struct Span {
     pub invoked: usize,
     /// `None` for an optional call, which may take effect at any later time, or never.
@@ -30,7 +29,6 @@ pub struct Span {
 
 /// The result of a search.
 #[derive(Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Decision<S> {
     Holds,
     /// No order gets past the completion of `call`, which met one of these states.

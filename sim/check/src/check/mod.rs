@@ -38,10 +38,8 @@ pub mod carts;
 pub mod causality;
 pub mod cells;
 pub mod convergence;
-#[doc(hidden)]
 pub mod custom;
 pub mod cycles;
-#[doc(hidden)]
 pub mod describe;
 mod index;
 pub mod latency;
@@ -152,7 +150,6 @@ pub struct Findings {
 }
 
 impl Findings {
-    #[doc(hidden)]
     pub fn sorted(mut self) -> Self {
         self.anomalies.sort_by(|one, other| {
             (one.at_micros, &one.operations, &one.key).cmp(&(other.at_micros, &other.operations, &other.key))

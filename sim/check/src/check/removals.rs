@@ -129,7 +129,6 @@ impl<'h> Removals<'h> {
 
 /// Whether an operation removed an item that another update, unknown to it, wrote back. If reads can miss acknowledged writes, the two
 /// are causally concurrent whatever their times, and the item stays although nothing was lost.
-#[doc(hidden)]
 pub fn may_be_undone_by_stale_read(history: &History, rewrites: &Rewrites, id: u32) -> bool {
     let Some(removal) = rewrites.get(&id) else { return false };
     history.operations.iter().any(|other| {

@@ -92,7 +92,6 @@ struct Event<'a> {
 }
 
 /// The error codes of a history's failed operations, by operation id.
-#[doc(hidden)]
 pub type ErrorCodes = BTreeMap<u32, &'static str>;
 
 /// Writes a history's events in time order. At equal times completions come first, so that a session's next
@@ -102,7 +101,6 @@ pub fn write_json_lines(history: &History, output: &mut impl Write) -> io::Resul
 }
 
 /// Like [`write_json_lines`], with a `code` beside each error that has one.
-#[doc(hidden)]
 pub fn write_json_lines_with_codes(history: &History, codes: &ErrorCodes, output: &mut impl Write) -> io::Result<()> {
     let completion = |id: u32, micros| Event {
         code: codes.get(&id).copied(),

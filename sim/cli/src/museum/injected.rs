@@ -53,7 +53,6 @@ pub fn is_on(number: u32) -> bool {
 }
 
 /// A mutant's number, the left side of a comparison, and the order that the mutant gives to equal sides.
-#[doc(hidden)]
 pub struct Tie<'a, T: ?Sized>(pub u32, pub &'a T, pub Ordering);
 
 impl<T: PartialEq<U> + ?Sized, U: ?Sized> PartialEq<U> for Tie<'_, T> {

@@ -12,7 +12,6 @@ const RETRIES: &str = "sdkref/latest/guide/feature-retry-behavior.html";
 
 /// A kind of fault. A request meets at most one that is an error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[allow(missing_docs, reason = "`KINDS` says what each does")]
 pub enum FaultKind {
     StaleRead,
     IndexLag,

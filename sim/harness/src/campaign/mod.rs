@@ -24,12 +24,9 @@ mod work;
 pub use driver::{Driver, Stop, build_id};
 pub use folder::{Folder, FolderError, Identity};
 pub use outcome::{CaseResult, Judgement, Outcome, Record, unmet};
-#[doc(hidden)]
 pub use pool::map_in_parallel;
 pub use shrink::{Bounds, shrink};
-#[doc(hidden)]
 pub use shrink::{Search, Trials};
-#[doc(hidden)]
 pub use signature::INVARIANT;
 pub use signature::Signature;
 pub use summary::{Cause, NAMED_MAX, ScenarioSummary, Summary};

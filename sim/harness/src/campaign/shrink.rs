@@ -56,8 +56,8 @@ pub fn shrink<C: Campaign>(campaign: &C, case: C::Case, bounds: &Bounds) -> C::C
 }
 
 /// How a [`Search`] tries its candidates.
-#[doc(hidden)]
 pub trait Trials: Sync {
+    /// What is shrunk.
     type Case: Send;
     /// The result of a run.
     type Trial: Send;
@@ -90,7 +90,6 @@ impl<C: Campaign> Trials for CampaignTrials<'_, C> {
 }
 
 /// The smallest failing case so far, and the remaining budget. A shrinker with passes of its own proposes candidates to it.
-#[doc(hidden)]
 pub struct Search<'s, T: Trials> {
     trials: &'s T,
     bounds: &'s Bounds,
@@ -117,18 +116,22 @@ impl<'s, T: Trials> Search<'s, T> {
         Self { trials, bounds, case, trial, signature, runs, rejected: BTreeSet::new() }
     }
 
+    /// The smallest failing case so far.
     pub fn case(&self) -> &T::Case {
         &self.case
     }
 
+    /// The run of that case.
     pub fn trial(&self) -> &T::Trial {
         &self.trial
     }
 
+    /// The failure that every smaller case must repeat.
     pub fn signature(&self) -> &Signature {
         &self.signature
     }
 
+    /// The number of cases tried.
     pub fn runs(&self) -> u64 {
         self.runs
     }

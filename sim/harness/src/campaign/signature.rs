@@ -22,7 +22,6 @@ use stormglass_check::check::AnomalyKind;
 use crate::panics::PANICKED_AT;
 
 /// The name of a violated invariant follows this in its row of a verdict.
-#[doc(hidden)]
 pub const INVARIANT: &str = "invariant: ";
 
 /// Maximum number of reasons listed for a cluster that did not converge.

@@ -49,7 +49,6 @@ macro_rules! faults {
     ) => {
         /// A fault as specified in a scenario.
         #[derive(Debug, Clone, PartialEq, Eq)]
-        #[doc(hidden)]
         pub enum Fault {
             $($(#[$about])* $Name { $(/** Which, or any. */ $node: NodeChoice,)? $($(#[$says])* $field: $Type),* },)*
             $($(#[$open_about])* $Open $({ $($open)* })? $(( $($open_only)* ))?,)*
@@ -57,7 +56,6 @@ macro_rules! faults {
 
         /// A [`Fault`] with all random choices resolved.
         #[derive(Debug, Clone, PartialEq, Eq)]
-        #[doc(hidden)]
         pub enum ResolvedFault {
             $($(#[$about])* $Name { $($node: NodeId,)? $($(#[$says])* $field: $Type),* },)*
             $($(#[$settled_about])* $Settled $({ $($settled)* })? $(( $($settled_only)* ))?,)*

@@ -36,7 +36,6 @@ pub struct Declaration {
     /// Describes an injection for timelines and reports.
     pub(super) label: fn(&ResolvedFault) -> Label,
     /// How the scenario generator produces it.
-    #[doc(hidden)]
     pub draw: Draw,
     /// Its effects on other faults and on the fault budget.
     pub(super) effects: Effects,
@@ -177,13 +176,10 @@ pub enum Damage {
 
 /// Scenario properties that determine whether a fault does damage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Circumstances {
     /// Whether writes are acknowledged before they are synced.
-    #[doc(hidden)]
     pub is_volatile: bool,
     /// Whether any fault causes a power loss.
-    #[doc(hidden)]
     pub loses_power: bool,
 }
 
@@ -213,12 +209,10 @@ impl Label {
 }
 
 /// Generates a random fault of one type.
-#[doc(hidden)]
 pub type Drawn = fn(&mut Dice<'_>) -> Fault;
 
 /// How the scenario generator produces a fault type.
 #[derive(Clone, Copy)]
-#[doc(hidden)]
 pub enum Draw {
     /// The named random stream decides whether a scenario includes this type; `kind` generates the fault.
     ///
@@ -230,7 +224,6 @@ pub enum Draw {
 }
 
 /// The random stream shared by the base fault types.
-#[doc(hidden)]
 pub const FIRST: &str = "";
 
 /// Generates a base fault type from the shared stream.
@@ -239,12 +232,10 @@ pub(super) const fn in_turn(kind: Drawn) -> Draw {
 }
 
 impl Declaration {
-    #[doc(hidden)]
     pub fn is_of_the_network(&self) -> bool {
         self.effects.ends == Ends::Healed
     }
 
-    #[doc(hidden)]
     pub fn is_instant(&self) -> bool {
         matches!(self.effects.lasts, Lasts::AtOnce(_))
     }
@@ -254,7 +245,6 @@ impl Declaration {
         matches!(self.effects.lasts, Lasts::AsSaid)
     }
 
-    #[doc(hidden)]
     pub fn moves_clocks(&self) -> bool {
         self.effects.moves_clocks
     }
@@ -278,13 +268,11 @@ impl Declaration {
 
 impl Fault {
     /// The damage it does to acknowledged writes on the affected nodes, if any.
-    #[doc(hidden)]
     pub fn damage(&self, circumstances: Circumstances) -> Option<Damage> {
         (self.declaration().effects.damage)(self, circumstances)
     }
 
     /// Whether it causes a power loss.
-    #[doc(hidden)]
     pub fn takes_power(&self) -> bool {
         (self.declaration().effects.takes_power)(self)
     }

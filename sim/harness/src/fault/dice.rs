@@ -15,13 +15,11 @@ use stormglass_runtime::{DiskFault, FileKind, FileOperation, Hit, MessageClass, 
 const TAIL_MICROS_MAX: u64 = 100_000;
 
 /// Picks uniformly. Repeat a value to increase its weight.
-#[doc(hidden)]
 pub fn one_of<T: Clone>(rng: &mut Rng, values: &[T]) -> T {
     rng.pick(values).expect("the list of choices is not empty").clone()
 }
 
 /// A latency distribution with one of the given medians and a random tail.
-#[doc(hidden)]
 pub fn latency(rng: &mut Rng, medians_micros: &[u64]) -> Latency {
     let median_micros = one_of(rng, medians_micros);
     let tail_micros = (median_micros * one_of(rng, &[1, 2, 5, 5, 10, 50])).min(TAIL_MICROS_MAX);
@@ -29,34 +27,26 @@ pub fn latency(rng: &mut Rng, medians_micros: &[u64]) -> Latency {
 }
 
 /// A random stream and the nodes and clients that faults can target.
-#[doc(hidden)]
 pub struct Dice<'d> {
-    #[doc(hidden)]
     pub nodes: &'d [NodeId],
-    #[doc(hidden)]
     pub client_count: u32,
-    #[doc(hidden)]
     pub rng: &'d mut Rng,
 }
 
 impl Dice<'_> {
-    #[doc(hidden)]
     pub fn one_of<T: Copy>(&mut self, values: &[T]) -> T {
         one_of(self.rng, values)
     }
 
-    #[doc(hidden)]
     pub fn named_node(&mut self) -> NodeId {
         one_of(self.rng, self.nodes)
     }
 
-    #[doc(hidden)]
     pub fn node(&mut self) -> NodeChoice {
         if self.rng.chance(1, 3) { NodeChoice::Any } else { NodeChoice::Named(self.named_node()) }
     }
 
     /// All nodes, and sometimes the clients, in random order.
-    #[doc(hidden)]
     pub fn members(&mut self) -> Vec<Member> {
         let mut members: Vec<Member> = self.nodes.iter().copied().map(Member::Node).collect();
         if members.len() < 2 || self.rng.chance(1, 4) {
@@ -67,7 +57,6 @@ impl Dice<'_> {
     }
 
     /// Splits the members into two groups.
-    #[doc(hidden)]
     pub fn groups(&mut self) -> Vec<Vec<Member>> {
         let mut one = self.members();
         let other = one.split_off(self.rng.within(1..one.len() as u64) as usize);
@@ -75,7 +64,6 @@ impl Dice<'_> {
     }
 
     /// Builds an action from two disjoint, non-empty sets of members.
-    #[doc(hidden)]
     pub fn ways(&mut self, action: impl FnOnce(Vec<Member>, Vec<Member>, &mut Rng) -> Fault) -> Fault {
         let members = self.members();
         let from = self.rng.within(1..members.len() as u64) as usize;
@@ -84,36 +72,30 @@ impl Dice<'_> {
     }
 
     /// A range of times between two bounds.
-    #[doc(hidden)]
     pub fn range(&mut self, least_micros: u64, most_micros: u64) -> TimeRange {
         let one = self.rng.within(least_micros..most_micros.max(least_micros) + 1);
         let other = self.rng.within(least_micros..most_micros.max(least_micros) + 1);
         TimeRange { least_micros: one.min(other), most_micros: one.max(other) }
     }
 
-    #[doc(hidden)]
     pub fn down(&mut self) -> TimeRange {
         let longest = one_of(self.rng, &[2_000, 500_000, 3_000_000]);
         self.range(1_000, longest)
     }
 
-    #[doc(hidden)]
     pub fn power(&mut self) -> Power {
         one_of(self.rng, &[Power::Lost, Power::Lost, Power::Kept])
     }
 
-    #[doc(hidden)]
     pub fn step(&mut self) -> i64 {
         one_of(self.rng, &[-10_000_000, -300_000, -5_000, 5_000, 300_000, 10_000_000])
     }
 
-    #[doc(hidden)]
     pub fn file(&mut self) -> Option<FileKind> {
         let (wal, table) = (Some(FileKind::Wal), Some(FileKind::Table));
         one_of(self.rng, &[None, None, wal, wal, wal, table, table, Some(FileKind::Manifest), Some(FileKind::Current)])
     }
 
-    #[doc(hidden)]
     pub fn hit(&mut self) -> Hit {
         match self.rng.below(5) {
             0 | 1 => Hit::All,
@@ -123,7 +105,6 @@ impl Dice<'_> {
         }
     }
 
-    #[doc(hidden)]
     pub fn disk(&mut self, fault: DiskFault) -> Fault {
         let file = match fault.operation() {
             FileOperation::SyncDir => None,
@@ -134,7 +115,6 @@ impl Dice<'_> {
         Fault::Disk { node: self.node(), fault, file, hit: self.hit() }
     }
 
-    #[doc(hidden)]
     pub fn messages(&mut self, verdict: MessageVerdict) -> Fault {
         let message = if self.rng.chance(1, 3) { None } else { Some(self.message()) };
         let anyone_or_one = |dice: &mut Self| {
@@ -146,13 +126,11 @@ impl Dice<'_> {
     }
 
     /// A message type that workloads produce.
-    #[doc(hidden)]
     pub fn message(&mut self) -> MessageClass {
         use MessageKind::{ClientGet, ClientPut, ClientReply, ReplicaGet, ReplicaPut, ReplicaReply, WriteBack};
         one_of(self.rng, &[ClientGet, ClientPut, ClientReply, ReplicaGet, ReplicaPut, ReplicaReply, WriteBack]).into()
     }
 
-    #[doc(hidden)]
     pub fn weather(&mut self) -> Fault {
         let mut ppm = || self.rng.chance(1, 2).then(|| one_of(self.rng, &[1_000, 50_000, 300_000]));
         let (loss_ppm, duplicate_ppm) = (ppm(), ppm());
@@ -161,7 +139,6 @@ impl Dice<'_> {
         Fault::Network { latency, loss_ppm, duplicate_ppm }
     }
 
-    #[doc(hidden)]
     pub fn crash(&mut self) -> Fault {
         let victims = if self.rng.chance(1, 5) { Victims::All } else { Victims::One(self.node()) };
         let again = self.rng.chance(1, 4).then(|| {

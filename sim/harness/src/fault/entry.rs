@@ -25,7 +25,6 @@ const OWN_KEYS: [&str; 6] = ["at", "every", "from", "until", "when", "for"];
 
 /// One entry under `faults`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct FaultEntry {
     /// When it begins.
     pub times: Start,
@@ -39,7 +38,6 @@ pub struct FaultEntry {
 
 /// When a fault begins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Start {
     /// Once.
     At {
@@ -84,7 +82,6 @@ struct Timing {
 
 impl Checker {
     /// Parses and validates a scenario's faults.
-    #[doc(hidden)]
     pub fn faults(&mut self, entries: &[Node]) -> Vec<FaultEntry> {
         let path = FieldPath::root().key("faults");
         let read: Vec<(usize, FaultEntry)> = entries
@@ -212,7 +209,6 @@ impl Checker {
         Some(Start::Every { every, from_micros, until_micros })
     }
 
-    #[doc(hidden)]
     pub fn before_the_end(&mut self, micros: u64, text: &Text) {
         if micros >= self.duration_micros {
             let end = time_text(self.duration_micros);

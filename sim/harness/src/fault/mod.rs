@@ -30,7 +30,6 @@
 mod action;
 mod conflicts;
 mod declaration;
-#[doc(hidden)]
 pub mod dice;
 mod directory_error;
 mod disks;
@@ -47,13 +46,10 @@ mod stalled_disk;
 mod trigger;
 pub(crate) mod write;
 
-#[doc(hidden)]
 pub use action::{Fault, ResolvedFault};
 pub(crate) use declaration::Injected;
-#[doc(hidden)]
 pub use declaration::{Circumstances, Draw, Drawn, FIRST};
 pub use declaration::{Damage, Declaration, Field, Form, Missing};
-#[doc(hidden)]
 pub use entry::{FaultEntry, Start};
 pub use manual::manual;
 pub use parts::{
@@ -61,7 +57,6 @@ pub use parts::{
 };
 pub(crate) use site::Site;
 pub use trigger::Event;
-#[doc(hidden)]
 pub use trigger::{Condition, Cue};
 
 /// All declarations, in the order used by error messages and random generation.

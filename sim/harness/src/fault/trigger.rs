@@ -33,7 +33,6 @@ const HEAL_OF_NOBODY: &str = "a heal is not specific to a node";
 
 /// A condition that starts a fault on the nth occurrence of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Condition {
     /// What is counted.
     pub what: Cue,
@@ -49,7 +48,6 @@ pub struct Condition {
 
 /// What a trigger counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Cue {
     /// A disk operation.
     Operation {

@@ -33,7 +33,6 @@ struct Row<S: System, W: CustomWorkload<S>> {
 }
 
 /// An entry of one key's history.
-#[doc(hidden)]
 pub enum Entry {
     /// Its request is its row.
     Call(Call<usize, ()>),
@@ -41,7 +40,6 @@ pub enum Entry {
 }
 
 /// The verdict on one key. The numbers are places in its history.
-#[doc(hidden)]
 pub enum KeyVerdict {
     Holds,
     Undecided,
@@ -50,7 +48,6 @@ pub enum KeyVerdict {
 }
 
 /// A table without its types.
-#[doc(hidden)]
 pub trait CustomModel: Send + Sync {
     fn request_text(&self, row: usize) -> String;
     fn reply_text(&self, row: usize) -> String;

@@ -21,7 +21,6 @@ const SAMPLE_MICROS: u64 = 100_000;
 
 /// What a cluster can be doing when a fault hits it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Feature {
     LastWriteWins,
     Siblings,
@@ -106,7 +105,6 @@ pub(super) struct Timeline {
 }
 
 /// The pairs of a fault's key and a feature that were active at the same time.
-#[doc(hidden)]
 pub type Overlaps = BTreeSet<(&'static str, Feature)>;
 
 impl Timeline {

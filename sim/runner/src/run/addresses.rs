@@ -19,9 +19,7 @@ use crate::scenario::Scenario;
 use crate::world::{SimulatedTask, Simulator};
 
 /// Their keys under `operator`, which are also their names in a campaign's matrix.
-#[doc(hidden)]
 pub const CLONE: &str = "clone";
-#[doc(hidden)]
 pub const SWAP: &str = "swap_addresses";
 
 /// How long the others may take to find two nodes that have moved at once.

@@ -13,7 +13,6 @@ use crate::world::Recording;
 
 /// What the clients of a run saw, and what the checkers found.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub struct Measured {
     pub seen: Observations,
     /// The writes that their condition declined. The history has them as reads.

@@ -12,9 +12,7 @@ mod access;
 mod activity;
 mod addresses;
 mod agreement;
-#[doc(hidden)]
 pub mod application;
-#[doc(hidden)]
 pub mod arrivals;
 mod audit;
 mod backups;
@@ -27,7 +25,6 @@ mod credentials;
 mod detail;
 mod disasters;
 mod errors;
-#[doc(hidden)]
 pub mod external;
 mod facts;
 mod handover;
@@ -51,7 +48,6 @@ mod races;
 mod reopening;
 mod repair;
 mod replicas;
-#[doc(hidden)]
 pub mod sessions;
 mod settle;
 mod setup;
@@ -60,7 +56,6 @@ pub mod system;
 mod transfers;
 mod upgrades;
 mod verdict;
-#[doc(hidden)]
 pub mod workloads;
 mod workstation;
 
@@ -78,23 +73,18 @@ use reports::load::LoadFacts;
 use reports::{RunDetail, RunFacts};
 use stormglass_harness::load::{Episode, LoadRecord, Metering};
 
-#[doc(hidden)]
 pub use self::activity::{Feature, Overlaps};
-#[doc(hidden)]
 pub use self::addresses::{CLONE, SWAP};
 use self::agreement::Agreement;
 use self::backups::Restored;
 use self::detail::Reports;
 pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
-#[doc(hidden)]
 pub use self::judge::KnockOut;
 pub(crate) use self::judge::is_disruptive;
-#[doc(hidden)]
 pub use self::measured::Measured;
 use self::memory::Memory;
 use self::monitoring::Answers;
 use self::nodes::EngineWrites;
-#[doc(hidden)]
 pub use self::study::{Branch, Studied, Study};
 use stormglass_harness::panics::PanicSlot;
 
@@ -283,7 +273,6 @@ impl Scenario {
     }
 
     /// Like [`Self::run_in_detail`], with the error codes of the history, and the load.
-    #[doc(hidden)]
     pub fn run_with_codes(
         &self,
         seed: u64,
@@ -395,7 +384,6 @@ fn judged(plan: &Scenario, seed: u64, watch: StopWatch, mut sealed: Sealed<Obser
 }
 
 /// The label of the fault schedule's random stream.
-#[doc(hidden)]
 pub const FAULTS: &str = "faults";
 
 /// Reports a frame that a node still holds after every request that may be using it has ended.

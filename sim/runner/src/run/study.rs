@@ -14,7 +14,6 @@ use crate::world::{CauseLog, ProbeHits, Recording, Violated};
 
 /// How to run a scenario.
 #[derive(Debug, Clone, Copy, Default)]
-#[doc(hidden)]
 pub struct Study {
     /// Whether to log which event caused which.
     pub keeps_causes: bool,
@@ -28,7 +27,6 @@ pub struct Study {
 
 /// Other random choices from a moment of the workload on: other latencies, losses and orders, and each later fault may not happen.
 #[derive(Debug, Clone, Copy)]
-#[doc(hidden)]
 pub struct Branch {
     pub at_micros: u64,
     /// Selects the choices.
@@ -48,7 +46,6 @@ impl Branch {
 
 /// A finished run, and what was observed in it.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub struct Studied {
     pub run: Run,
     /// The faults and features that were active at the same time.

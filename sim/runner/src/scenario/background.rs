@@ -11,7 +11,6 @@ pub const GC_GRACE_MICROS: u64 = 3_600_000_000;
 
 /// A keyspace whose shapes and requests are drawn from the seed, and whose replies are compared with a reference model.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum DataModel {
     Keys,
     Documents,
@@ -41,7 +40,6 @@ impl DataModel {
 
 /// A part of the node that is also tested alone, beside the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Component {
     Engine,
     Raft,
@@ -58,14 +56,12 @@ impl Component {
 
 /// A keyspace in addition to the workload's, in which each key is written once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct ColdKeyspace {
     pub kind: KeyspaceKind,
     pub replication: u16,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum KeyspaceKind {
     Lww,
     Siblings,
@@ -91,7 +87,6 @@ impl KeyspaceKind {
 
 /// What an operator does while the workload runs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct OperatorPlan {
     /// Whether the cluster is backed up every few seconds, and restored at the end.
     pub backups: Option<bool>,

@@ -16,7 +16,6 @@ macro_rules! metrics {
     ($($(#[$about:meta])* $Name:ident = $declaration:expr,)*) => {
         /// A number that a run measures.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        #[doc(hidden)]
         pub enum Metric {
             $($(#[$about])* $Name,)*
         }
@@ -86,7 +85,6 @@ const fn of_nodes(key: &'static str, unit: Unit, needs: &'static [OperationKind]
 
 /// One line of the verdict.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Check {
     /// A metric satisfies a comparison.
     Bound(Metric, Comparison),

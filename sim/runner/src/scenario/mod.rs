@@ -35,26 +35,19 @@ use engine::world::Rng;
 use stormglass_harness::file;
 
 pub(crate) use background::{ColdKeyspace, Component, DataModel, KeyspaceKind, SHORT_GC_GRACE_MICROS};
-#[doc(hidden)]
 pub use background::{GC_GRACE_MICROS, OperatorPlan};
 pub use budget::Budget;
 pub(crate) use budget::{damage, note};
-#[doc(hidden)]
 pub use checks::{Check, Metric};
 pub use comparison::{Comparison, Operator, Selection, Unit};
 pub use library::{LibraryEntry, library, library_at_hand};
-#[doc(hidden)]
 pub use parts::{Part, Parts};
-#[doc(hidden)]
 pub use plan::Scenario;
 pub use plan::{ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Recoveries, Survival};
 pub use stormglass_harness::errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
-#[doc(hidden)]
 pub use stormglass_harness::schedule::Occurrence;
-#[doc(hidden)]
 pub use version::{Upgrade, VersionPlan};
 pub use workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, Window, near_node};
-#[doc(hidden)]
 pub use workload::{WorkloadKind, WorkloadSettings};
 
 pub use crate::fault::{

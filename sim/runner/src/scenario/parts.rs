@@ -29,7 +29,6 @@ const SPLIT: [&str; 14] = [
 
 /// A fault or a setting.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Part {
     /// Its key, or that of its list: `cluster.durability`, `faults`.
     pub key: String,
@@ -41,7 +40,6 @@ pub struct Part {
 
 /// A scenario, from which others with fewer parts can be made. None of them demands a least number of operations.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct Parts {
     file: String,
     tree: Node,

@@ -26,7 +26,6 @@ pub(super) fn has_generated_name(name: &str) -> bool {
 
 /// A whole scenario.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Scenario {
     /// The property or bug it shows, as a sentence.
     pub name: String,

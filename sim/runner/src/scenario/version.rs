@@ -4,7 +4,6 @@
 
 /// The keys `cluster.version` and `cluster.upgrades`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct VersionPlan {
     /// The version at bootstrap.
     pub start: u32,
@@ -14,7 +13,6 @@ pub struct VersionPlan {
 
 /// An operator's request for a later cluster version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Upgrade {
     pub at_micros: u64,
     pub to: u32,

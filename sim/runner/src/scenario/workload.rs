@@ -16,7 +16,6 @@ use crate::yaml::time_text;
 
 /// What the clients do.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct WorkloadSettings {
     /// Sessions that are open from the start, `c0` to `c<count - 1>`; client *n* is near node `n mod nodes`.
     pub client_count: u32,
@@ -132,7 +131,6 @@ pub enum Coordinators {
 
 /// What clients read and write. Add a new workload at the end, and its operations in `run::workloads`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum WorkloadKind {
     /// Rows of the default keyspace.
     Rows,

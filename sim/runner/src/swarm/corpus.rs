@@ -47,7 +47,6 @@ struct State {
 
 impl Corpus {
     /// The scenario for a seed in this generation, or the retained one if that seed failed.
-    #[doc(hidden)]
     pub fn scenario(&self, seed: u64) -> Scenario {
         let state = self.lock();
         state.failing.get(&seed).cloned().unwrap_or_else(|| state.plan(seed))

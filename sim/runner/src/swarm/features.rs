@@ -18,7 +18,6 @@ const ACTIVITIES: [(&str, IsPresent); 6] = [
 ];
 
 /// Every name that [`Scenario::features`] can return.
-#[doc(hidden)]
 pub fn feature_names() -> Vec<&'static str> {
     let mut names = BTreeSet::from([DataModel::TABLES.0]);
     names.extend(DataModel::ALL.map(|(name, _)| name));
@@ -31,7 +30,6 @@ pub fn feature_names() -> Vec<&'static str> {
 
 impl Scenario {
     /// The names of what it contains.
-    #[doc(hidden)]
     pub fn features(&self) -> BTreeSet<&'static str> {
         let mut names: BTreeSet<_> = self.models.iter().map(|model| model.name()).collect();
         names.extend(self.components.iter().map(|component| component.name()));

@@ -35,7 +35,6 @@ mod transactions;
 mod versions;
 
 use engine::world::Rng;
-#[doc(hidden)]
 pub use features::feature_names;
 
 use self::size::Size;
@@ -83,7 +82,6 @@ fn large(seed: u64) -> Scenario {
 }
 
 /// Why no generated run combines a fault with a feature; `None` if some do.
-#[doc(hidden)]
 pub fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
     let loses_acknowledged_writes = ["misdirected_write", "lost_write", "stale_block"].contains(&fault);
     (loses_acknowledged_writes && !feature.is_basic())

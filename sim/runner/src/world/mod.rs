@@ -11,7 +11,6 @@ mod tests;
 
 pub use stormglass_runtime::*;
 
-#[doc(hidden)]
 pub use self::probes::{PROBES, Reach, probes_text};
 pub use self::sites::BUGGIFY_SITES;
 

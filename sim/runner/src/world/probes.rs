@@ -13,7 +13,6 @@ const TEXT: &str = include_str!("probes.yaml");
 /// What is known about a probe.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(untagged)]
-#[doc(hidden)]
 pub enum Reach {
     /// How many of 10,000 generated seeds hit it.
     Share(u64),
@@ -22,12 +21,10 @@ pub enum Reach {
 }
 
 /// Every probe, by name.
-#[doc(hidden)]
 pub static PROBES: LazyLock<BTreeMap<String, Reach>> =
     LazyLock::new(|| serde_yaml::from_str::<Option<_>>(TEXT).expect("probes.yaml is valid").unwrap_or_default());
 
 /// The text of `probes.yaml` with these entries.
-#[doc(hidden)]
 pub fn probes_text(probes: &BTreeMap<String, Reach>) -> String {
     let header = TEXT.lines().take_while(|line| line.starts_with('#')).map(String::from);
     let quoted = |text: &str| serde_json::Value::from(text);

@@ -47,7 +47,6 @@ impl BlockingFile {
     }
 
     /// Waits until the calls of a handle from `SimulatedFile::positional` have ended.
-    #[doc(hidden)]
     pub fn idle(&self) -> impl Future<Output = ()> + Send + use<> {
         let until = self.queue.as_ref().map_or(0, |queue| queue.load(Ordering::Relaxed));
         let is_busy = until > self.identity.shared.lock().now_micros();
@@ -60,7 +59,6 @@ impl BlockingFile {
     }
 
     /// The length, without a disk call.
-    #[doc(hidden)]
     pub fn cached_length(&self) -> u64 {
         let state = self.identity.shared.lock();
         state.seat(self.identity.seat).positional.files.get(&self.name).map_or(0, |file| file.cached.len() as u64)

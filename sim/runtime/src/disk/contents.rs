@@ -9,7 +9,6 @@ use super::positional::{PositionalFiles, inode_of, name_of};
 
 /// One file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct FileContents {
     /// Stays the same when the file is renamed. A blocking file has none.
     pub inode: Option<u64>,

@@ -113,7 +113,6 @@ impl DiskControl {
     }
 
     /// The positional files by path. Does not affect the run or its trace.
-    #[doc(hidden)]
     pub fn contents(&self) -> BTreeMap<String, FileContents> {
         let state = self.shared.lock();
         let seat = state.seat(self.seat);
@@ -141,7 +140,6 @@ impl DiskControl {
     }
 
     /// When the last call that began on a slowed disk completes, which may be after the slowdown has ended.
-    #[doc(hidden)]
     pub fn slowed_until_micros(&self) -> u64 {
         self.shared.lock().seat(self.seat).files.faults.slowed_until_micros
     }
@@ -154,7 +152,6 @@ impl DiskControl {
     }
 
     /// Declares that the current bandwidth limit ends at `micros`, so that no call queued under it waits any longer.
-    #[doc(hidden)]
     pub fn end_throttle_at(&self, micros: u64) {
         self.shared.lock().seat_mut(self.seat).files.faults.throttled_until_micros = micros;
     }
@@ -182,7 +179,6 @@ impl DiskControl {
     }
 
     /// Discards what invariants keep about a directory, because something other than its owner has changed it.
-    #[doc(hidden)]
     pub fn forget_ghost(&self, directory: &Path) {
         self.shared.lock().seat_mut(self.seat).files.forget_ghost(directory);
     }

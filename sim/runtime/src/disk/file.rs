@@ -42,7 +42,6 @@ impl SimulatedFile {
     }
 
     /// Contents that can be overwritten, and that belong to this file under any of its names. They are apart from what is appended.
-    #[doc(hidden)]
     pub fn positional(&self) -> BlockingFile {
         let mut state = self.identity.shared.lock();
         let seat = state.seat_mut(self.identity.seat);

@@ -15,7 +15,6 @@ use crate::predicate::FileOperation;
 
 /// Examines a directory right after a call has changed it: the call, the directory's ghost value, and a way to get the disk's image.
 /// Returns the invariant that is violated, and how.
-#[doc(hidden)]
 pub type Auditor = Arc<
     dyn Fn(FileOperation, &Path, Ghost, &dyn Fn() -> DiskImage) -> Result<(), (&'static str, String)> + Send + Sync,
 >;

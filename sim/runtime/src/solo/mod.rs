@@ -45,7 +45,6 @@ fn lock(files: &Files) -> MutexGuard<'_, FileSystem> {
 }
 
 /// Yields to other tasks `count` times.
-#[doc(hidden)]
 pub async fn turns(count: u64) {
     let mut left = count;
     poll_fn(|context| {

@@ -42,7 +42,7 @@ pub(super) fn own_address(addresses: &impl ToSocketAddrs, own: Peer) -> io::Resu
 
 /// What can name a socket: `"n1:80"`, `("n1", 80)`, or an address.
 pub trait ToSocketAddrs {
-    #[doc(hidden)]
+    /// The addresses that it stands for.
     fn resolve(&self) -> io::Result<Vec<SocketAddr>>;
 }
 

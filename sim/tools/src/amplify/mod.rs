@@ -26,7 +26,6 @@ mod simulate;
 mod stalls;
 pub mod steady;
 pub mod structures;
-#[doc(hidden)]
 pub mod sustained;
 pub mod textbook;
 mod tree;

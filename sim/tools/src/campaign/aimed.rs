@@ -86,7 +86,6 @@ fn is_disturbed(run: &Run) -> bool {
 
 /// The outcome of one seed.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct Searched {
     /// The first replay that fails, or else the generated scenario.
     pub scenario: Scenario,
@@ -96,13 +95,11 @@ pub struct Searched {
 }
 
 /// Runs a generated scenario and its replays.
-#[doc(hidden)]
 pub fn search_from(scenario: &Scenario) -> Searched {
     search_watched(scenario, &|_| ())
 }
 
 /// Like [`search_from`], and calls `on_replay` before each replay.
-#[doc(hidden)]
 pub fn search_watched(scenario: &Scenario, on_replay: &dyn Fn(&Scenario)) -> Searched {
     let mut family =
         Family { on_replay, results: Vec::new(), tally: Tally::default(), disturbed: 0, probes: BTreeSet::new() };
@@ -126,7 +123,6 @@ fn short_name(probe: &str) -> String {
 
 /// How often a campaign of generated scenarios hit each probe.
 #[derive(Debug, Default)]
-#[doc(hidden)]
 pub struct ProbeCounts {
     pub seeds: u64,
     /// Replays included.

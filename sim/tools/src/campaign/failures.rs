@@ -17,7 +17,6 @@ use super::{Folder, FolderError, Judgement, ScenarioCampaign, Signature, Summary
 const CAUSES_MAX: usize = 50;
 
 /// How failures are shrunk. The limits apply to each cause.
-#[doc(hidden)]
 pub struct ShrinkSettings<'s> {
     pub runner: TrialRunner<'s>,
     pub time: Duration,
@@ -27,7 +26,6 @@ pub struct ShrinkSettings<'s> {
 
 /// A failure cause and its file.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub struct Reproducer {
     pub signature: Signature,
     /// The file's path, relative to the campaign directory.
@@ -38,7 +36,6 @@ pub struct Reproducer {
 
 /// Writes a reproducer for each cause, and shrinks the failing ones if `shrinking` is given. `watch` receives the current cause
 /// and the shrinker's progress.
-#[doc(hidden)]
 pub fn write_reproducers(
     campaign: &ScenarioCampaign<'_>,
     summary: &Summary,

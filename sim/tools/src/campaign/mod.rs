@@ -23,14 +23,10 @@ pub mod shrink;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
 pub use aimed::{ProbeCounts, Searched, search_from, search_watched};
-#[doc(hidden)]
 pub use failures::{Reproducer, ShrinkSettings, write_reproducers};
 pub use matrix::read_matrix;
-#[doc(hidden)]
 pub use scenarios::{ScenarioCampaign, Scenarios, Search, catch_harness_panic, run_scenario};
-#[doc(hidden)]
 pub use stormglass_harness::campaign::INVARIANT;
 pub use stormglass_harness::campaign::{
     Cause, Folder, FolderError, Identity, InvalidShard, Item, Judgement, NAMED_MAX, Outcome, ScenarioSummary, Shard,

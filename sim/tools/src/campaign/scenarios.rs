@@ -18,11 +18,9 @@ use crate::scenario::Scenario;
 use crate::swarm::{self, Corpus};
 
 /// Runs a generated scenario and its replays. Returns the result, and the scenario that it belongs to.
-#[doc(hidden)]
 pub type Search<'s> = dyn Fn(&Scenario) -> (CaseResult, Scenario) + Sync + 's;
 
 /// Where the scenarios of a campaign come from.
-#[doc(hidden)]
 pub enum Scenarios<'s> {
     /// Scenario files, each run with every seed.
     Files(Vec<Scenario>),
@@ -47,7 +45,6 @@ impl Scenarios<'_> {
 }
 
 /// Scenarios, and the function that runs one with a seed.
-#[doc(hidden)]
 pub struct ScenarioCampaign<'c> {
     pub scenarios: Scenarios<'c>,
     pub runner: &'c (dyn Fn(&Scenario, u64) -> CaseResult + Sync),
@@ -164,7 +161,6 @@ impl Campaign for ScenarioCampaign<'_> {
 }
 
 /// Runs a scenario, and records which faults overlapped which features.
-#[doc(hidden)]
 pub fn run_scenario(scenario: &Scenario, seed: u64) -> CaseResult {
     result_of_study(&scenario.study(seed, Study::default()))
 }
@@ -188,7 +184,6 @@ pub(super) fn result_of(run: &Run) -> CaseResult {
 }
 
 /// A panic in the checkers is a failure too. The simulator itself catches those in the code under test.
-#[doc(hidden)]
 pub fn catch_harness_panic<T>(run: impl FnOnce() -> T) -> Result<T, Box<CaseResult>> {
     catch_unwind(AssertUnwindSafe(run)).map_err(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());

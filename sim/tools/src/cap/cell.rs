@@ -61,7 +61,6 @@ impl Settings {
 
 /// The fault injected in a cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Condition {
     /// No fault.
     None,
@@ -123,7 +122,6 @@ impl Condition {
 
 /// What the clients of a cell read and write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Keys {
     /// Last-write-wins rows.
     Rows,
@@ -159,7 +157,6 @@ impl Keys {
 
 /// One cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Case {
     /// Nodes, and replicas of each key.
     pub nodes: u16,

@@ -15,11 +15,8 @@ mod measure;
 mod survey;
 mod theory;
 
-#[doc(hidden)]
 pub use cell::{Case, Condition, Keys};
 pub use cell::{LEVELS, SIZES, Settings};
-#[doc(hidden)]
 pub use facts::facts_of_cases;
 pub use survey::Done;
-#[doc(hidden)]
 pub use survey::survey_cases;

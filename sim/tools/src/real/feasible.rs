@@ -16,7 +16,6 @@ use crate::world::simulator_rng;
 
 /// The part of a scenario that can run on real processes.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub struct RealScenario {
     /// The scenario without its unsupported parts.
     pub plan: Scenario,

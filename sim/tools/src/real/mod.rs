@@ -25,7 +25,6 @@ use reports::RunDetail;
 use tokio::signal::unix::{SignalKind, signal};
 
 use self::clock::WorkloadClock;
-#[doc(hidden)]
 pub use self::feasible::RealScenario;
 use self::links::Links;
 use self::nodes::Nodes;
@@ -76,7 +75,6 @@ pub fn program(said: Option<&Path>) -> Result<PathBuf, Failure> {
 /// # Errors
 ///
 /// When the nodes do not start, or when the run is interrupted.
-#[doc(hidden)]
 pub fn run_scenario(
     feasible: &RealScenario,
     seed: u64,

@@ -9,7 +9,6 @@ use engine::world::real::RealWorld;
 use super::{Exploration, Failure, Reality, Settings, explore};
 
 /// [`explore`] for `storm`. Not a stable API.
-#[doc(hidden)]
 pub fn explore_real(
     seed: u64,
     reality: &Reality<'_, RealWorld>,

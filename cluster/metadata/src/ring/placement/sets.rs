@@ -13,7 +13,6 @@ use crate::ring::{Factor, Handover, PartitionId};
 
 /// Keyspaces that share their replica sets.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct KeyspaceGroup {
     /// The placement of one of the keyspaces.
     pub placement: Placement,
@@ -39,37 +38,31 @@ impl Placement {
     }
 
     /// `None` before cluster version 3.
-    #[doc(hidden)]
     pub fn handover(&self) -> Option<&Handover> {
         self.handover.as_deref()
     }
 
     /// The epoch of a partition's CASPaxos ballots in this keyspace: the last that concerned it. Promises and votes of earlier ones are void.
-    #[doc(hidden)]
     pub fn ballot_epoch(&self, partition: PartitionId) -> u64 {
         self.handover().map_or(self.epoch, |handover| handover.last_fence(self.epoch, self.keyspace, partition))
     }
 
     /// The ballot epoch of a key's partition.
-    #[doc(hidden)]
     pub fn ballot_epoch_of(&self, key: &[u8]) -> u64 {
         self.ballot_epoch(self.partition_of(key))
     }
 
     /// The last epoch that concerned all keyspaces and partitions.
-    #[doc(hidden)]
     pub fn cluster_wide_epoch(&self) -> u64 {
         self.handover().map_or(self.epoch, |handover| handover.last_full_fence(self.epoch))
     }
 
     /// An epoch since which no replica set has changed.
-    #[doc(hidden)]
     pub fn replica_set_epoch(&self) -> u64 {
         self.handover().map_or(self.epoch, |handover| handover.last_set_change(self.epoch))
     }
 
     /// An epoch after which all have been limited to other keyspaces than this one.
-    #[doc(hidden)]
     pub fn unchanged_since(&self, keyspace: u32) -> u64 {
         self.handover().map_or(self.epoch, |handover| handover.last_change_of(self.epoch, keyspace))
     }
@@ -85,13 +78,11 @@ impl Placement {
     }
 
     /// Whether a replica of the partition has a pending source.
-    #[doc(hidden)]
     pub fn has_backlog(&self, partition: PartitionId) -> bool {
         self.handover().is_some_and(|handover| !handover.of_set(self.replication, partition).is_empty())
     }
 
     /// Whether a node must keep its rows of a partition.
-    #[doc(hidden)]
     pub fn is_retained_by(&self, partition: PartitionId, node: NodeId) -> bool {
         self.concerned(partition).contains(&node) || self.configuration(partition).pending_sources().contains(&node)
     }
@@ -104,7 +95,6 @@ impl Placement {
 
     /// Groups the default and named keyspaces, given as (id, replication factor), by replica sets. A keyspace that needs more nodes
     /// than this placement has belongs to a later epoch, and is omitted.
-    #[doc(hidden)]
     pub fn groups(&self, named: impl Iterator<Item = (u32, usize)>) -> BTreeMap<Factor, KeyspaceGroup> {
         let mut ids: BTreeMap<Factor, BTreeSet<u32>> = BTreeMap::new();
         for (keyspace, replication) in named.chain([(DATA_KEYSPACE, self.replication)]) {

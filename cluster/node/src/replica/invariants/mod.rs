@@ -31,7 +31,6 @@ use crate::world::NodeId;
 type RowWatcher = Box<dyn Fn(&[u8], Option<&[u8]>) + Send + Sync>;
 
 /// Shows `watcher` every row that a node of this simulation stores or removes. A simulation has one watcher.
-#[doc(hidden)]
 pub fn watch_rows(watcher: RowWatcher) {
     if let Some(slot) = observer::of_run::<OnceLock<RowWatcher>>() {
         assert!(slot.set(watcher).is_ok(), "the simulation has a watcher of rows already");

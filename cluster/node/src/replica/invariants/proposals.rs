@@ -19,7 +19,6 @@ use crate::ring::PartitionId;
 use crate::versioning::{ReadRow, RequestId};
 
 /// Tells a simulation whether its disks keep all that they have synced, from now on.
-#[doc(hidden)]
 pub fn expect_durable_votes(are_durable: bool) {
     if let Some(proposals) = observer::of_run::<Proposals>() {
         *proposals.0.lock().unwrap_or_else(PoisonError::into_inner) = are_durable.then(Known::default);

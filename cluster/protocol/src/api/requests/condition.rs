@@ -71,7 +71,6 @@ impl From<Condition> for Requirement {
 
 impl Requirement {
     /// `is_value` compares the stored value with the expected one, and `with_path` converts it to the schema version of a path.
-    #[doc(hidden)]
     pub fn holds(
         &self,
         current: &Current,
@@ -94,7 +93,6 @@ impl Requirement {
     }
 
     /// Empty unless this is about a field.
-    #[doc(hidden)]
     pub fn filter(&self) -> Result<Refinement, DocumentError> {
         match self {
             Self::Field(path, comparison, value) => Refinement::default().filter(path, *comparison, value),
@@ -102,7 +100,6 @@ impl Requirement {
         }
     }
 
-    #[doc(hidden)]
     pub fn bytes(&self) -> usize {
         match self {
             Self::Value(value) => value.len(),
@@ -113,7 +110,6 @@ impl Requirement {
 }
 
 impl Condition {
-    #[doc(hidden)]
     pub fn to_wire(&self) -> wire::ChangeCondition {
         match self {
             Self::Absent => wire::ChangeCondition::default(),
@@ -123,7 +119,6 @@ impl Condition {
     }
 
     /// Converts from the wire format; `None` if malformed.
-    #[doc(hidden)]
     pub fn from_wire(condition: wire::ChangeCondition) -> Option<Self> {
         match (condition.version, condition.value) {
             (None, None) => Some(Self::Absent),

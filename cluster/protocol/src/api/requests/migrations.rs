@@ -39,7 +39,6 @@ pub struct Unconverted {
 }
 
 impl Unconverted {
-    #[doc(hidden)]
     pub fn new(key: Vec<u8>, reason: String) -> Self {
         Self { key, reason }
     }

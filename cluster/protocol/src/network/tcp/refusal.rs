@@ -17,13 +17,11 @@ impl Ending {
     }
 
     /// A login that this node refuses. It displays as the text to send.
-    #[doc(hidden)]
     pub fn refusing(error: &Error) -> Self {
         Self::InputOutput(error.to_reason())
     }
 
     /// A login that the peer has refused with this text.
-    #[doc(hidden)]
     pub fn refused_with(text: &str) -> Self {
         let error = Error::of_reason(text);
         Self::InputOutput(error.code.attach(&error.message))

@@ -87,7 +87,6 @@ impl AuthenticationSlot {
     }
 
     /// Lets it send this much more, for a credential that covers the body of a request. The other bounds stay.
-    #[doc(hidden)]
     pub fn allow(&self, bytes: usize) {
         let raise = |left: usize| left.checked_add(bytes).filter(|raised| *raised != UNLIMITED);
         // An error means that nothing is counted any more.

@@ -200,7 +200,6 @@ impl ScanCheck {
 }
 
 /// Opens what a power loss has left of a directory, and compares all of it with the directory's shadow.
-#[doc(hidden)]
 pub async fn check_recovery<W: World>(world: W, directory: &Path, shadow: Arc<Shadow>) -> Result<(), String> {
     compare_recovered(AnyWorld::new(world), directory, shadow).await
 }

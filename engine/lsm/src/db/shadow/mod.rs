@@ -218,7 +218,6 @@ impl Shadow {
 
 impl Db {
     /// Its shadow, and the sequence that reads see now; `None` in production.
-    #[doc(hidden)]
     #[inline]
     pub fn shadow(&self) -> Option<(&Arc<Shadow>, Sequence)> {
         self.handle.shadow()

@@ -13,7 +13,6 @@ pub struct Counter;
 
 /// What a call does to a counter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Action {
     /// A read that returned this sum, relative to the initial value.
     Read(i64),

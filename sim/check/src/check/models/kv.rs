@@ -90,7 +90,6 @@ pub struct Text {
 
 /// What a call does to a string.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Action {
     /// A read that returned this string.
     Read(Text),

@@ -18,7 +18,6 @@ pub struct Lock;
 
 /// What a call does to a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Action {
     /// This process acquires the free lock.
     Acquire(u32),

@@ -58,7 +58,6 @@ impl Queue {
 
 /// What a call does to a queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Action {
     /// Appends this value.
     Enqueue(Value),

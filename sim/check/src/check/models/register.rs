@@ -20,7 +20,6 @@ pub struct Register {
 
 /// What a call does to a register.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Action {
     /// A read that returned this value.
     Read(Value),

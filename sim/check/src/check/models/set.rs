@@ -30,7 +30,6 @@ pub struct Elements {
 
 /// What a call does to a set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Action {
     /// A read of the whole set.
     Read {

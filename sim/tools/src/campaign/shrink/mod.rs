@@ -53,7 +53,6 @@ pub struct Trial {
 
 impl Trial {
     /// Runs a scenario with its own seed.
-    #[doc(hidden)]
     pub fn by_running(scenario: &Scenario) -> Self {
         Self::of_run(scenario, &scenario.run(scenario.seed))
     }
@@ -68,7 +67,6 @@ impl Trial {
     }
 
     /// A run that ended without a history.
-    #[doc(hidden)]
     pub fn broken_off(result: CaseResult) -> Self {
         Self {
             judgement: result.verdict,
@@ -80,7 +78,6 @@ impl Trial {
 }
 
 /// Runs a candidate with its own seed.
-#[doc(hidden)]
 pub type TrialRunner<'r> = &'r (dyn Fn(&Scenario) -> Trial + Sync);
 
 /// Executes a run, treating a panic in the checkers as a failure.
@@ -131,7 +128,6 @@ pub struct Standing {
 
 /// A smaller scenario that fails the same way.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub struct Minimized {
     /// The shrunk scenario, with its failing seed.
     pub scenario: Scenario,
@@ -200,14 +196,12 @@ pub enum NotShrunk {
 
 /// A run that did not fail.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Unshrinkable {
     pub judgement: Judgement,
     pub reason: NotShrunk,
 }
 
 /// Shrinks `plan`, which fails with `seed`, and reports progress to `watch`.
-#[doc(hidden)]
 pub fn minimize(
     plan: &Scenario,
     seed: u64,

@@ -59,7 +59,6 @@ impl fmt::Display for Scope {
 /// A rule that can be disabled to show that it is needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
-#[allow(missing_docs, reason = "`Display` states each rule")]
 pub enum Rule {
     SourcesKeepRows,
     BacklogsAreInherited,
