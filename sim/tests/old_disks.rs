@@ -18,7 +18,7 @@ use stormglass_client::{Client, Error, Event, Level, Start, cells};
 use stormglass_runtime::{NodeSettings, NodeWorld, SimulatedNode, Simulator, Survival, run_sealed};
 use stormglass_world::{ClientId, Disk, File, NodeId, Rng, TaskHandle, World};
 
-const ARCHIVE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../.ci/released/simulated/d0f6c74d-disks.tgz");
+const ARCHIVE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../.ci/released/simulated/d0f6c74d-disks.txz");
 const SECOND_MICROS: u64 = 1_000_000;
 
 /// How long a cluster without faults may take to serve a read, or to finish what it had begun.
@@ -273,7 +273,7 @@ async fn open(simulator: Simulator, recording: Recording, disks: Vec<OldDisk>, c
 
 fn open_all(condition: Condition) {
     let folder = tempfile::tempdir().unwrap();
-    assert!(Command::new("tar").args(["-xzf", ARCHIVE, "-C"]).arg(folder.path()).status().unwrap().success());
+    assert!(Command::new("tar").args(["-xf", ARCHIVE, "-C"]).arg(folder.path()).status().unwrap().success());
     let sorted_folders = |parent: &Path| {
         let mut folders: Vec<PathBuf> = parent.read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
         folders.retain(|path| path.is_dir());
