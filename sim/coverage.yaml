@@ -1,4 +1,4 @@
-# Engine and cluster functions that no simulated run reaches, with the reason for each. `storm coverage` reads this file.
+# Engine and cluster functions that no simulated run reaches, with the reason for each. `cargo coverage` reads this file.
 #
 # A line under `code` is a file, or a file and a function; `*` is a wildcard. A reason begins with one of
 #   production only   real I/O, configuration and commands, which no seed affects
@@ -6,11 +6,6 @@
 #   elsewhere         another `storm` command calls it, without running an engine
 #   cannot happen     followed by the failure that it would take
 # Code that clients, operators or faults can reach needs a workload, not an entry here.
-
-- reason: "production only: calls the operating system; runs use simulated clocks, disks, tasks and networks"
-  code:
-    - engine/real/src/*
-    - cluster/network/src/*
 
 - reason: "production only: parses node.yaml and human-readable sizes before a node starts"
   code:
@@ -62,10 +57,6 @@
   code:
     - engine/lsm/src/format/operation.rs with_default_keyspace
 
-- reason: "tests only: contract tests for the real and the simulated world"
-  code:
-    - cluster/network/src/contract.rs
-
 - reason: "tests only: hand-built tables, sorted runs and placements"
   code:
     - engine/lsm/src/shape/run.rs Run::of
@@ -74,8 +65,8 @@
     - engine/lsm/src/shape/run.rs Run::bytes_overlapping
     - engine/lsm/src/shape/mod.rs Shape::max_sequence
     - engine/lsm/src/table/mod.rs TableOptions::default
-    - cluster/protocol/src/ring/placement.rs Placement::shares
-    - cluster/protocol/src/ring/placement.rs Placement::with_new_disks
+    - cluster/metadata/src/ring/placement.rs Placement::shares
+    - cluster/metadata/src/ring/placement.rs Placement::with_new_disks
 
 - reason: "elsewhere: `storm amplify` uses it to model tables without data"
   code:

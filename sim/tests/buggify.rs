@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use reports::facts::Verdict;
 use sim::scenario;
-use stormglass_sim_cli::sources::is_database;
+use stormglass_tools::sources::is_database;
 
 use crate::tidy::sources;
 

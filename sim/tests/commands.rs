@@ -31,12 +31,16 @@ fn missing_files_and_bad_usage_end_with_two() {
         &["run", "x.yaml", "--seed", "many"],
         &["fuzz", "--seeds", "9..1"],
         &["list", "/no/such/folder"],
-        &["coverage", "--lines", "0"],
-        &["coverage", "--again", "--time", "1m"],
         &["frobnicate"],
     ] {
         storm(arguments, 2);
     }
+}
+
+#[test]
+fn the_commands_for_developers_say_where_they_have_moved() {
+    crate::program::refused(&["museum", "--check"], "run `cargo museum` in a checkout");
+    crate::program::refused(&["coverage"], "run `cargo coverage` in a checkout");
 }
 
 #[test]

@@ -20,7 +20,6 @@ mod full_runs;
 mod histories;
 mod lints;
 mod manual;
-mod museum;
 mod old_disks;
 mod planning;
 mod program;

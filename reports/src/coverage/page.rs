@@ -91,7 +91,7 @@ mod tests {
             reason: reason.map(str::to_string),
         };
         CoverageFacts {
-            command: "storm coverage".to_string(),
+            command: "cargo coverage".to_string(),
             runs: 7,
             left_out: 1,
             not_held: vec!["storm run <i>".to_string()],

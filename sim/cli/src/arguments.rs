@@ -107,7 +107,7 @@ pub(crate) struct List {
 }
 
 /// Parses an inclusive seed range `A..B`, or a single seed.
-pub(crate) fn parse_seeds(text: &str) -> Result<(u64, u64), String> {
+pub fn parse_seeds(text: &str) -> Result<(u64, u64), String> {
     let parse = |number: &str| number.parse::<u64>().map_err(|error| format!("`{number}`: {error}"));
     let (first, last) = match text.split_once("..") {
         Some((first, last)) => (parse(first)?, parse(last.trim_start_matches('='))?),

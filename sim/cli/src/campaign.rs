@@ -23,7 +23,7 @@ pub(crate) struct Storage {
 }
 
 /// The number of parallel runs.
-pub(crate) fn jobs(asked: Option<usize>) -> usize {
+pub fn jobs(asked: Option<usize>) -> usize {
     asked.unwrap_or_else(Driver::default_jobs).max(1)
 }
 

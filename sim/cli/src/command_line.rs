@@ -6,14 +6,13 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use crate::arguments::{Crashes, List, Run};
 
 /// The headings of `storm --help`.
-const GROUPS: [(&str, &[&str]); 7] = [
+const GROUPS: [(&str, &[&str]); 6] = [
     ("Replay a failure", &["run", "list", "explain", "shrink", "diff"]),
     ("Run a campaign", &["fuzz", "determinism"]),
     ("Get a report", &["report", "workload", "amplify", "calibrate"]),
     ("Test your own system", &["dynamodb", "check", "generate", "syscalls"]),
     ("Test the storage engine", &["crashes", "threads", "transactions"]),
-    ("Check the protocols", &["consensus", "replica-sets"]),
-    ("Measure the tests", &["knock-outs", "museum", "coverage"]),
+    ("Check the protocols", &["consensus", "replica-sets", "knock-outs"]),
 ];
 
 /// The whole command line.
@@ -87,15 +86,22 @@ pub(crate) enum Command {
         after_help = "Examples:\n  storm report run standard --seed 42 --out out/run\n  storm report cap sim/workloads/orders.yaml"
     )]
     Report(crate::report::Report),
-    /// Mutation testing: build known bugs into a copy of the source tree, and measure which of them are found.
-    Museum(crate::museum::Museum),
     /// Disable each request and worker, and see whether the campaign notices.
     KnockOuts(crate::knock_outs::KnockOuts),
-    /// List the engine and cluster functions that no simulated run reaches, largest first.
-    Coverage(crate::coverage::Coverage),
     /// Execute the runs of a parent process.
     #[command(hide = true)]
     Worker,
+    #[command(hide = true, disable_help_flag = true)]
+    Museum(Moved),
+    #[command(hide = true, disable_help_flag = true)]
+    Coverage(Moved),
+}
+
+/// The arguments of a command that only says where it has moved.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Moved {
+    #[arg(allow_hyphen_values = true, trailing_var_arg = true)]
+    _ignored: Vec<String>,
 }
 
 #[cfg(test)]

@@ -3,18 +3,17 @@
 //! Exit codes: 0 all checks passed; 1 an expectation failed or the run was vacuous; 2 invalid input or usage; 3 environment failure; 4
 //! undecided within the given bound.
 //!
-//! Most modules are one command each. `command_line` declares them all.
+//! Most modules are one command each. `command_line` declares them all. What is public here is for the package `mutants`.
 
 mod amplify;
 mod amplify_odds;
 mod amplify_theory;
 mod arguments;
 mod calibrate;
-mod campaign;
+pub mod campaign;
 mod check;
 mod command_line;
 mod consensus;
-mod coverage;
 mod crashes;
 mod determinism;
 mod diff;
@@ -24,17 +23,15 @@ mod fuzz;
 mod generate;
 mod knock_outs;
 mod list;
-mod museum;
 mod named;
-mod progress;
+pub mod progress;
 mod replica_sets;
 mod report;
-mod results;
+pub mod results;
 mod run;
 mod selection;
 mod shrink;
 mod signals;
-pub mod sources;
 mod syscalls;
 mod threads;
 mod transactions;
@@ -50,19 +47,26 @@ use clap::FromArgMatches;
 use reports::facts::Verdict;
 pub use stormglass_runner::world::CountingAllocator;
 
+pub use arguments::parse_seeds;
 use command_line::{Arguments, Command};
+pub use watchdog::LIMIT as WATCHDOG_VARIABLE;
 
 /// The version, and the commit of a release build.
 const BUILD: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("STORMGLASS_BUILD"), ")");
 
 const IS_LINUX: bool = cfg!(target_os = "linux");
 
+/// Adds the checks of the packages above the runner. Call it before any scenario runs.
+pub fn register_checks() {
+    stormglass_sim_dynamodb::register();
+}
+
 /// Runs the command given on the command line, and returns its exit code.
 pub fn main() -> ExitCode {
     let matches = command_line::declaration().get_matches();
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let json = arguments.json;
-    stormglass_sim_dynamodb::register();
+    register_checks();
     let done = match &arguments.command {
         Command::Syscalls(_) if !IS_LINUX => Err(Failed::needs_linux("syscalls", "trace system calls")),
         Command::Threads(_) if !IS_LINUX => Err(Failed::needs_linux("threads", "evict files from the page cache")),
@@ -89,8 +93,8 @@ pub fn main() -> ExitCode {
         Command::Calibrate(arguments) => calibrate::calibrate(arguments, json),
         Command::List(list) => list::list(list, json),
         Command::KnockOuts(arguments) => watchdog::supervise(|| knock_outs::knock_outs(arguments, json)),
-        Command::Museum(museum) => museum::museum(museum, json),
-        Command::Coverage(coverage) => coverage::coverage(coverage, json),
+        Command::Museum(_) => Err(Failed::needs_checkout("museum")),
+        Command::Coverage(_) => Err(Failed::needs_checkout("coverage")),
         Command::Report(report) => report::report(report, json),
     };
     done.unwrap_or_else(|failed| failed.report(json))
@@ -98,20 +102,24 @@ pub fn main() -> ExitCode {
 
 /// A command failure, with its exit code.
 #[derive(Debug)]
-struct Failed {
-    code: u8,
-    message: String,
+pub struct Failed {
+    pub code: u8,
+    pub message: String,
 }
 
 impl Failed {
     /// 2: bad input or usage.
-    fn usage(message: impl ToString) -> Self {
+    pub fn usage(message: impl ToString) -> Self {
         Self { code: 2, message: message.to_string() }
     }
 
     /// 3: the environment failed.
-    fn environment(message: impl ToString) -> Self {
+    pub fn environment(message: impl ToString) -> Self {
         Self { code: 3, message: message.to_string() }
+    }
+
+    fn needs_checkout(command: &str) -> Self {
+        Self::usage(format!("`storm {command}` has moved: run `cargo {command}` in a checkout of the repository"))
     }
 
     fn needs_linux(command: &str, purpose: &str) -> Self {
@@ -120,7 +128,7 @@ impl Failed {
         ))
     }
 
-    fn report(self, json: bool) -> ExitCode {
+    pub fn report(self, json: bool) -> ExitCode {
         if json {
             print(&serde_json::json!({ "error": self.message, "exit_code": self.code }).to_string());
         } else {
@@ -131,7 +139,7 @@ impl Failed {
 }
 
 /// Turns an I/O error into a failure of the environment that names `path`.
-fn failed_at(path: &Path) -> impl Fn(std::io::Error) -> Failed {
+pub fn failed_at(path: &Path) -> impl Fn(std::io::Error) -> Failed {
     move |error| Failed::environment(format!("{}: {error}", path.display()))
 }
 
@@ -145,13 +153,13 @@ fn exit_code(verdict: Verdict) -> u8 {
 }
 
 /// Prints one line. A closed pipe (`| head`) is not an error.
-fn print(line: &str) {
+pub fn print(line: &str) {
     use std::io::Write;
     let _ = writeln!(std::io::stdout(), "{line}");
 }
 
 /// Prints a result in the form that was asked for.
-fn print_as(is_json: bool, json: serde_json::Value, text: &str) {
+pub fn print_as(is_json: bool, json: serde_json::Value, text: &str) {
     if is_json { print(&json.to_string()) } else { print(text) }
 }
 

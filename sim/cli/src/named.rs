@@ -6,9 +6,9 @@ use std::path::Path;
 use stormglass_runner::scenario::Scenario;
 use stormglass_runner::swarm;
 
+use crate::Failed;
 use crate::watchdog::Watch;
 use crate::workers::Workers;
-use crate::{Failed, failed_at};
 
 /// Whether the argument is `swarm`.
 pub(crate) fn is_swarm(scenario: &Path) -> bool {
@@ -36,15 +36,4 @@ pub(crate) fn load(scenario: &Path, seed: Option<u64>) -> Result<(Scenario, u64)
     let plan = Scenario::find(scenario).map_err(Failed::usage)?;
     let seed = seed.unwrap_or(plan.seed);
     Ok((plan, seed))
-}
-
-/// The sorted paths of a source tree's scenario files, relative to its root. The files are not read.
-pub(crate) fn files_of_library(root: &Path) -> Result<Vec<String>, Failed> {
-    let folder = root.join("scenarios");
-    let entries = std::fs::read_dir(&folder).map_err(failed_at(&folder))?;
-    let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
-    let mut scenarios: Vec<String> =
-        names.filter(|name| name.ends_with(".yaml")).map(|name| format!("scenarios/{name}")).collect();
-    scenarios.sort();
-    Ok(scenarios)
 }

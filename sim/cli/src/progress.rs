@@ -7,7 +7,7 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressStyle};
 
 /// A bar of `length` steps, or of unknown length. `template` uses indicatif's syntax.
-pub(crate) fn bar(is_json: bool, length: Option<u64>, template: &str) -> ProgressBar {
+pub fn bar(is_json: bool, length: Option<u64>, template: &str) -> ProgressBar {
     if is_json || !std::io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }

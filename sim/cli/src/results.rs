@@ -7,7 +7,7 @@ use std::path::Path;
 use crate::{Failed, failed_at};
 
 /// Creates an output directory and checks that it is writable.
-pub(crate) fn folder(folder: &Path) -> Result<(), Failed> {
+pub fn folder(folder: &Path) -> Result<(), Failed> {
     if folder.is_file() {
         return Err(Failed::usage(format!("{} is a file: expected a directory for the results", folder.display())));
     }

@@ -18,7 +18,7 @@ use stormglass_runner::world::heartbeat;
 use crate::Failed;
 
 /// The variable with the time that one poll may take. With `0s`, runs stay in the process and are not watched.
-pub(crate) const LIMIT: &str = "STORM_WATCHDOG";
+pub const LIMIT: &str = "STORM_WATCHDOG";
 const LIMIT_DEFAULT: Duration = Duration::from_secs(10);
 /// The checks after a run may take this many times the limit, and so may all runs of a generated seed.
 const LONG_FACTOR: u32 = 30;

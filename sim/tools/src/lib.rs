@@ -25,6 +25,7 @@ pub mod explain;
 pub mod quantity;
 pub mod real;
 pub mod replica_sets;
+pub mod sources;
 pub mod syscalls;
 pub mod threads;
 pub mod transactions;

@@ -1,13 +1,42 @@
-//! Every mutant still applies, and `storm museum` names one that does not. Draws of mechanical mutants are repeatable.
+//! Every mutant still applies, and `cargo museum` names one that does not. Draws of mechanical mutants are repeatable.
+//! The other commands are those of `storm`.
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
+#![allow(clippy::disallowed_methods, reason = "tests write files and start programs")]
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::program::{Printed, exits, root, storm_command, write};
+struct Printed {
+    stdout: String,
+    stderr: String,
+}
+
+#[track_caller]
+fn exits(command: &mut Command, code: i32) -> Printed {
+    let output = command.output().unwrap();
+    let stdout = String::from_utf8(output.stdout).unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(code), "{command:?}\n{stdout}{stderr}");
+    Printed { stdout, stderr }
+}
+
+fn mutants() -> Command {
+    Command::new(env!("CARGO_BIN_EXE_mutants"))
+}
 
 #[track_caller]
 fn museum(folder: &Path, arguments: &[&str], code: i32) -> Printed {
-    exits(storm_command().arg("museum").args(arguments).current_dir(folder), code)
+    exits(mutants().arg("museum").args(arguments).current_dir(folder), code)
+}
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+}
+
+fn write(folder: &Path, name: &str, content: impl AsRef<[u8]>) {
+    let file = folder.join(name);
+    std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+    std::fs::write(file, content).unwrap();
 }
 
 fn empty_repository() -> tempfile::TempDir {
@@ -75,4 +104,11 @@ fn bad_usage_ends_with_two() {
     {
         museum(&root(), arguments, 2);
     }
+    exits(mutants().args(["coverage", "--lines", "0"]), 2);
+    exits(mutants().args(["coverage", "--again", "--time", "1m"]), 2);
+}
+
+#[test]
+fn a_mutated_program_has_the_commands_of_storm() {
+    assert!(exits(mutants().arg("list"), 0).stdout.contains("network-minority-partition"));
 }

@@ -1,49 +1,45 @@
-//! `storm coverage`: finds the engine and cluster code that no simulated run reaches, and that more seeds are therefore unlikely to test.
+//! `cargo coverage`: finds the engine and cluster code that no simulated run reaches, and that more seeds are therefore unlikely to test.
 //!
 //! ```text
-//!   tools ─▶ instrumented (builds storm) ─▶ campaign (runs it) ─▶ llvm-profdata, llvm-cov ─▶ export
-//!                                                        sim/coverage.yaml ─▶ reasons ─▶ reports::coverage
+//!   llvm_cov (builds storm) ─▶ campaign (runs it) ─▶ export ─▶ reasons (sim/coverage.yaml) ─▶ reports::coverage
 //! ```
 
 mod campaign;
 mod export;
-mod instrumented;
+mod llvm_cov;
 mod reasons;
-mod tools;
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
 use reports::coverage::{CoverageFacts, FileFact, coverage_text};
 use serde_json::json;
+use stormglass_sim_cli::parse_seeds;
 
 use self::campaign::{Campaign, Ran};
 use self::export::Function;
-use self::tools::Tools;
-use crate::arguments::parse_seeds;
-use crate::{Failed, failed_at, named, print, progress, results};
+use crate::{Failed, library, print, progress, results};
 
 /// The file that explains uncovered code.
 const REASONS: &str = "sim/coverage.yaml";
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
-    storm coverage                # one seed of every test; several minutes\n  \
-    storm coverage --seeds 1..10  # miss fewer functions by chance\n  \
-    storm coverage --time 5m      # start no runs after five minutes\n  \
-    storm coverage --again        # re-evaluate after editing sim/coverage.yaml\n  \
-    storm coverage --check        # for CI\n\n\
-    Requires llvm-profdata and llvm-cov: rustup component add llvm-tools.\n\n\
+    cargo coverage                # one seed of every test; several minutes\n  \
+    cargo coverage --seeds 1..10  # miss fewer functions by chance\n  \
+    cargo coverage --time 5m      # start no runs after five minutes\n  \
+    cargo coverage --again        # re-evaluate after editing sim/coverage.yaml\n  \
+    cargo coverage --check        # for CI\n\n\
+    Requires cargo-llvm-cov, and `rustup component add llvm-tools`.\n\n\
     The campaign runs the scenario library, generated scenarios, crash states, transactions and Raft executions. Each \
     uncovered function needs a workload, fault or option that reaches it, or, if it is production-only or unreachable, an \
     explanation in sim/coverage.yaml.\n\n\
     Exit codes: 0 the report was written; 1 with --check, a function of at least --lines lines is neither covered nor \
-    explained, or an explanation is out of date; 2 invalid input, or the source tree does not build; 3 environment \
-    failure.")]
+    explained, or an explanation is out of date; 2 invalid input; 3 environment failure, or the source tree \
+    does not build.")]
 pub(crate) struct Coverage {
     /// The seed range, inclusive.
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, default_value = "1")]
@@ -66,29 +62,20 @@ pub(crate) struct Coverage {
     /// Minimum number of lines of a large function.
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..))]
     lines: u64,
-    /// The directory of llvm-profdata and llvm-cov [default: the toolchain's, then PATH].
-    #[arg(long, value_name = "DIR", env = "STORM_LLVM")]
-    llvm: Option<PathBuf>,
 }
 
 pub(crate) fn coverage(arguments: &Coverage, is_json: bool) -> Result<ExitCode, Failed> {
-    let root = instrumented::root()?;
+    let root = crate::museum::root()?;
     let reasons = reasons::read(&root.join(REASONS)).map_err(Failed::usage)?;
-    let tools = Tools::find(arguments.llvm.as_deref())?;
     results::folder(&arguments.out)?;
-    let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
-    let folder = std::path::absolute(target).map_err(Failed::environment)?.join("coverage");
-    let (storm, counts) = (instrumented::program(&folder), folder.join("counts"));
-    let ran = match arguments.again {
-        true => Ran::last(&counts)?,
-        false => run(arguments, is_json, &root, &folder, &counts)?,
-    };
+    let ran = if arguments.again { Ran::last(&arguments.out)? } else { run(arguments, is_json, &root)? };
 
-    let functions = functions(&tools, &root, &storm, &counts)?;
+    let functions = export::functions(&llvm_cov::export(&root)?, &root)
+        .map_err(|error| Failed::environment(format!("llvm-cov: {error}")))?;
     let (unreached, stale) = reasons::judge(&functions, &reasons);
     let Ran { seeds: (first, last), pieces: runs, left_out, not_held } = ran;
     let facts = CoverageFacts {
-        command: format!("storm coverage --seeds {first}..{last}"),
+        command: format!("cargo coverage --seeds {first}..{last}"),
         runs,
         left_out,
         not_held,
@@ -110,44 +97,19 @@ pub(crate) fn coverage(arguments: &Coverage, is_json: bool) -> Result<ExitCode, 
 }
 
 /// Builds the instrumented executable and runs the campaign.
-fn run(arguments: &Coverage, is_json: bool, root: &Path, folder: &Path, counts: &Path) -> Result<Ran, Failed> {
-    let scenarios = named::files_of_library(root)?;
-    let storm = instrumented::build(root, folder, is_json)?;
-    // Discard the counters of earlier builds and campaigns.
-    if counts.exists() {
-        fs::remove_dir_all(counts).map_err(failed_at(counts))?;
-    }
-    fs::create_dir_all(counts).map_err(failed_at(counts))?;
+fn run(arguments: &Coverage, is_json: bool, root: &Path) -> Result<Ran, Failed> {
+    let scenarios = library::files(root)?;
+    llvm_cov::build(root)?;
     let bar = progress::bar(is_json, Some(0), "{wide_bar} {pos}/{len} runs, {elapsed}");
     let (jobs, time) = (crate::campaign::jobs(arguments.jobs), arguments.time);
-    let campaign = Campaign { storm, root, counts: counts.to_path_buf(), jobs, time };
+    let campaign = Campaign { storm: &llvm_cov::STORM, root, jobs, time };
     let ran = campaign.run(&scenarios, arguments.seeds, &bar)?;
     bar.finish_and_clear();
     if ran.pieces == 0 {
         return Err(Failed::usage("no run was started: increase --time"));
     }
-    ran.keep(counts)?;
+    ran.keep(&arguments.out)?;
     Ok(ran)
-}
-
-/// Merges and reads the coverage counters.
-fn functions(tools: &Tools, root: &Path, storm: &Path, counts: &Path) -> Result<Vec<Function>, Failed> {
-    let merged = counts.join("all.profdata");
-    let mut merge = Command::new(&tools.profdata);
-    merge.args(["merge", "--sparse", "--output"]).arg(&merged).args(counted(counts)?);
-    tools::asked(&mut merge)?;
-    let mut export = Command::new(&tools.cov);
-    export.args(["export", "--skip-branches", "--skip-expansions", "--instr-profile"]).arg(&merged).arg(storm);
-    export.args(["engine", "cluster"].map(|folder| root.join(folder)));
-    let json = tools::asked(&mut export)?;
-    export::functions(json.as_bytes(), root).map_err(|error| Failed::environment(format!("llvm-cov: {error}")))
-}
-
-/// The raw profile files.
-fn counted(counts: &Path) -> Result<Vec<PathBuf>, Failed> {
-    let entries = fs::read_dir(counts).map_err(failed_at(counts))?;
-    let paths = entries.flatten().map(|entry| entry.path());
-    Ok(paths.filter(|path| path.extension().is_some_and(|extension| extension == "profraw")).collect())
 }
 
 /// Total and covered lines per file.

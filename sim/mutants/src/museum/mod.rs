@@ -1,4 +1,4 @@
-//! `storm museum`: mutation testing. Builds bugs into a scratch copy of the source tree and measures which of them the simulator finds.
+//! `cargo museum`: mutation testing. Builds bugs into a scratch copy of the source tree and measures which of them the simulator finds.
 //!
 //! ```text
 //!   mutant     NNN-name.yaml: notes and edits
@@ -54,6 +54,7 @@ use self::programs::{Mutations, Programs};
 use self::record::Results;
 use self::score::Scoring;
 use self::scratch::Scratch;
+pub(crate) use self::scratch::root;
 use crate::{Failed, campaign, failed_at, print, progress};
 
 /// The folder of the mutants.
@@ -65,12 +66,12 @@ const RESULTS: &str = "results.jsonl";
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("swarm").args(["generated", "draw"]).multiple(true))]
 #[command(after_help = "Examples:
-  storm museum --draw 7:100 --list  # 100 mechanical mutants, with their code
-  storm museum --draw 7:100         # the share that generated scenarios find
-  storm museum --check              # do the hand-written mutants still apply?
-  storm museum --only 'canary*'     # one that must be found
-  storm museum --runs 1 --time 1m   # a short search for each
-  storm museum --generated --time 30s --sample 40
+  cargo museum --draw 7:100 --list  # 100 mechanical mutants, with their code
+  cargo museum --draw 7:100         # the share that generated scenarios find
+  cargo museum --check              # do the hand-written mutants still apply?
+  cargo museum --only 'canary*'     # one that must be found
+  cargo museum --runs 1 --time 1m   # a short search for each
+  cargo museum --generated --time 30s --sample 40
 
 Repeat a command to resume it. A mutant counts as found when most searches find it. Exit code 1: fewer were found than --at-least \
 demands, a canary was missed, the control failed, or a recorded case no longer fails; 2: a mutant no longer applies or compiles.")]

@@ -1,4 +1,4 @@
-//! Tries generated seeds in a mutated program, in order, until one fails: `storm museum --try-seeds`, and its caller.
+//! Tries generated seeds in a mutated program, in order, until one fails: `cargo museum --try-seeds`, and its caller.
 //!
 //! ```text
 //!   [[3,true],[41,false]]                                               the switches passed, if the program counts them
@@ -14,11 +14,11 @@ use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
 use stormglass_harness::campaign::{Campaign, CaseResult};
 use stormglass_runner::scenario::Scenario;
+use stormglass_sim_cli::parse_seeds;
 use stormglass_tools::campaign::{Item, Judgement, ScenarioCampaign, Scenarios, run_scenario, search_from};
 
 use super::child;
 use crate::Failed;
-use crate::arguments::parse_seeds;
 
 /// A program that uses no CPU time for this long is deadlocked.
 const BLOCKED: Duration = Duration::from_secs(60);

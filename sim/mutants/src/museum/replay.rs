@@ -1,4 +1,4 @@
-//! `storm museum --replay`: runs the failing case that is recorded for each mutant, to show quickly that no check has been weakened.
+//! `cargo museum --replay`: runs the failing case that is recorded for each mutant, to show quickly that no check has been weakened.
 //!
 //! Any change of timing gives a seed another run, so a case that now passes proves nothing by itself. With `--time`, its campaign is
 //! searched for another. That replacement is kept in its own file, because a record describes the search that the score is from.

@@ -10,7 +10,7 @@ use super::mutant::{CONTROL, Definition, Mutant};
 use super::record::{Record, Results};
 
 /// The text above this line is written by hand.
-const MARKER: &str = "<!-- `storm museum --readme` writes the rest of this page. -->";
+const MARKER: &str = "<!-- `cargo museum --readme` writes the rest of this page. -->";
 
 /// The page with new tables.
 pub(super) fn updated(page: &str, mutants: &[Mutant], results: &Results, scores: &BTreeMap<String, Score>) -> String {

@@ -105,7 +105,7 @@ fn add(whole: &mut BTreeMap<(String, u64), Function>, function: Function) {
 fn within(file: &str, root: &Path) -> Option<String> {
     let path = Path::new(file);
     let file = path.strip_prefix(root).unwrap_or(path).to_str()?.replace('\\', "/");
-    crate::sources::is_database(&file).then_some(file)
+    stormglass_tools::sources::is_database(&file).then_some(file)
 }
 
 /// Shortens a path to `Type::name` without generics. Also returns whether it is a closure, which includes async function bodies.

@@ -3,7 +3,7 @@
 //! ```text
 //!   - reason: "production only: calls the operating system"
 //!     code:
-//!       - engine/real/src/*                       one or more files; `*` matches any characters
+//!       - engine/lsm/src/wal/*                    one or more files; `*` matches any characters
 //!       - engine/lsm/src/db/mod.rs Db::forget     one function of a file
 //! ```
 //!

@@ -1,4 +1,4 @@
-//! `storm museum --generated` and `--draw`: scores the generated campaign alone, and shows for each mutant where the chain to a detection breaks.
+//! `cargo museum --generated` and `--draw`: scores the generated campaign alone, and shows for each mutant where the chain to a detection breaks.
 //!
 //! ```text
 //!   baseline   the unchanged program tries one seed after another for the time limit, and notes which mutants' code each executes

@@ -31,7 +31,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::child::{self, Ended};
 use super::failed_check::check_of_campaign;
 use super::switch::VARIABLE;
-use crate::{Failed, named};
+use crate::{Failed, library};
 
 /// Seeds per slice of generated scenarios.
 const SCENARIOS_A_SLICE: u64 = 26;
@@ -185,7 +185,7 @@ impl Finders {
     pub(super) fn of(storm: PathBuf, mutant: u32, folder: &Path, files: &[&str]) -> Result<Self, Failed> {
         let mut there = Finder::ALL.to_vec();
         there.retain(|finder| files.is_empty() || files.iter().any(|file| finder.reaches(file)));
-        Ok(Self { storm, mutant, folder: folder.to_path_buf(), scenarios: named::files_of_library(folder)?, there })
+        Ok(Self { storm, mutant, folder: folder.to_path_buf(), scenarios: library::files(folder)?, there })
     }
 
     pub(super) fn scenarios(&self) -> &[String] {

@@ -20,12 +20,13 @@ use super::switch::Branch;
 use crate::Failed;
 
 const PACKAGES: &str = "engine/lsm/* cluster/node/* cluster/raft/* cluster/group/* cluster/metadata/* cluster/model/* \
-    cluster/protocol/* cluster/api/* cluster/register/*";
+    cluster/protocol/*";
 
 /// Tests and explorers; code that serves the simulator; and code that runs only outside it.
 const LEFT_OUT: &str = "*tests.rs */tests/* */fuzzing/* */explore* */record/search.rs */memtable/atomics.rs \
-    */invariants* */shadow/* */group/src/sampling.rs */api/src/describe.rs */node/src/interceptor.rs \
-    */lsm/src/blocking.rs */lsm/src/open.rs */lsm/src/inspect/* */node/src/config* */node/src/embedded.rs";
+    */invariants* */shadow/* */group/src/sampling.rs */src/api/describe.rs */node/src/interceptor.rs \
+    */lsm/src/blocking.rs */lsm/src/open.rs */lsm/src/inspect/* */node/src/config* */node/src/embedded.rs \
+    */model/src/items/*";
 
 /// Names that mark functions, statements and conditions that only serve the simulator or the log.
 const INSTRUMENTATION: &str = "probe_named invariant invariants observer shadow shadowed buggify linger \

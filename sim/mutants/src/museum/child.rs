@@ -48,7 +48,7 @@ pub(super) fn run(
     may_go_on: impl FnMut(Duration, &str) -> bool,
 ) -> Result<Ended, Failed> {
     // Runs must stay in the process whose CPU time is read.
-    command.env(crate::watchdog::LIMIT, "0s");
+    command.env(stormglass_sim_cli::WATCHDOG_VARIABLE, "0s");
     let child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
     child.and_then(|child| watch(child, niceness, may_go_on)).map_err(super::failed_at(command.get_program().as_ref()))
 }

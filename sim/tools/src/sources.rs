@@ -2,21 +2,19 @@
 //! Mutants, coverage and the lists of probes concern these files. A new package in `engine` or `cluster` is included by default.
 
 /// The folders that do not run on a node's `World`, or stand above the node.
-const EXCLUDED: [&str; 14] = [
+const EXCLUDED: [&str; 12] = [
     "engine/benches/",
     "engine/features/",
     "engine/fuzz/",
     "engine/world/",
-    "cluster/bench/",
     "cluster/benches/",
-    "cluster/cli/",
     "cluster/commands/",
     "cluster/dynamodb/",
-    "cluster/help/",
-    "cluster/program/",
     "cluster/schema/",
     "cluster/server/",
     "cluster/text/",
+    "cluster/protocol/src/network/",
+    "cluster/client/src/tls/",
 ];
 
 /// Whether `file`, a path from the root of the repository, is a source file of the database.

@@ -8,7 +8,7 @@
 //! Each piece is a separate single-threaded `storm` process, because threads that share coverage counters slow each other down. Processes
 //! merge their counters into a few files on exit. Failing pieces are only listed; `storm fuzz` is the tool for failures.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
@@ -61,29 +61,28 @@ fn pieces(scenarios: &[String], seeds: (u64, u64)) -> Vec<Piece> {
     pieces
 }
 
-/// The record of the last campaign, stored next to its counters.
+/// The record of the last campaign, stored next to its report.
 const RAN: &str = "campaign.json";
 
 impl Ran {
     /// Saves this record.
-    pub(super) fn keep(&self, counts: &Path) -> Result<(), Failed> {
-        let (path, json) = (counts.join(RAN), serde_json::to_vec(self).expect("the campaign serializes to JSON"));
+    pub(super) fn keep(&self, folder: &Path) -> Result<(), Failed> {
+        let (path, json) = (folder.join(RAN), serde_json::to_vec(self).expect("the campaign serializes to JSON"));
         std::fs::write(&path, json).map_err(failed_at(&path))
     }
 
     /// Loads the last saved record.
-    pub(super) fn last(counts: &Path) -> Result<Self, Failed> {
-        let last = std::fs::read(counts.join(RAN)).ok().and_then(|json| serde_json::from_slice(&json).ok());
+    pub(super) fn last(folder: &Path) -> Result<Self, Failed> {
+        let last = std::fs::read(folder.join(RAN)).ok().and_then(|json| serde_json::from_slice(&json).ok());
         last.ok_or_else(|| Failed::usage("no previous campaign to re-evaluate: run without --again"))
     }
 }
 
 /// A campaign with an instrumented `storm`.
 pub(super) struct Campaign<'a> {
-    pub(super) storm: PathBuf,
+    /// The program and its first arguments.
+    pub(super) storm: &'a [&'a str],
     pub(super) root: &'a Path,
-    /// The directory for coverage counters.
-    pub(super) counts: PathBuf,
     pub(super) jobs: usize,
     /// No piece starts after this time.
     pub(super) time: Option<Duration>,
@@ -110,11 +109,12 @@ impl Campaign<'_> {
     }
 
     fn holds(&self, piece: &Piece) -> Result<bool, Failed> {
-        let mut storm = Command::new(&self.storm);
+        let mut storm = Command::new(self.storm[0]);
+        storm.args(&self.storm[1..]).args(piece).current_dir(self.root);
         // `%4m`: processes merge their counters into a pool of four files.
-        storm.args(piece).current_dir(self.root).env("LLVM_PROFILE_FILE", self.counts.join("%4m.profraw"));
+        storm.env("LLVM_PROFILE_FILE_NAME", "storm-%4m.profraw");
         let ended = storm.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
-        ended.map(|ended| ended.success()).map_err(failed_at(&self.storm))
+        ended.map(|ended| ended.success()).map_err(failed_at(Path::new(self.storm[0])))
     }
 }
 
@@ -141,13 +141,7 @@ mod tests {
     #[test]
     fn failed_runs_are_reported_and_none_starts_after_the_deadline() {
         let folder = tempfile::tempdir().expect("create a temporary directory");
-        let campaign = |time| Campaign {
-            storm: PathBuf::from("sh"),
-            root: folder.path(),
-            counts: folder.path().to_path_buf(),
-            jobs: 2,
-            time,
-        };
+        let campaign = |time| Campaign { storm: &["sh"], root: folder.path(), jobs: 2, time };
         let pieces = ["exit 0", "exit 1", "exit 0"].map(|script| vec!["-c".to_string(), script.to_string()]);
         let ran = |time| campaign(time).run_all(&pieces, &ProgressBar::hidden()).expect("sh runs");
         assert_eq!(ran(None), (3, vec!["storm -c exit 1".to_string()]));

@@ -12,12 +12,12 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
+use stormglass_tools::sources::is_database;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::anchor::Files;
 use super::{failed_at, switch};
 use crate::Failed;
-use crate::sources::is_database;
 
 /// Not needed for the build.
 const LEFT_OUT: [&str; 3] = ["engine/fuzz/", "sim/museum/", "engine/benches/peers/"];
@@ -57,11 +57,11 @@ pub(super) struct Scratch {
 }
 
 /// The root of the repository around the working directory.
-pub(super) fn root() -> Result<PathBuf, Failed> {
+pub(crate) fn root() -> Result<PathBuf, Failed> {
     let found = git(Path::new("."), &["rev-parse", "--show-toplevel"]);
     found
         .map(|path| PathBuf::from(path.trim_end()))
-        .map_err(|why| Failed::usage(format!("mutants are built from source: run this in the repository ({why})")))
+        .map_err(|why| Failed::usage(format!("this command needs the sources: run it in a checkout ({why})")))
 }
 
 /// The library sources of the engine and the cluster, and the file that gets the switch.
@@ -124,7 +124,7 @@ impl Scratch {
         let target = self.out.join("build");
         let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
         let built = Command::new(cargo)
-            .args(["build", "--quiet", "--profile", profile, "--locked", "--package", "sim", "--bin", "storm"])
+            .args(["build", "--quiet", "--profile", profile, "--locked", "--package", "mutants"])
             .args(["--message-format", "json-diagnostic-short"])
             .current_dir(&self.source)
             .env("CARGO_TARGET_DIR", &target)
@@ -133,7 +133,7 @@ impl Scratch {
             .map_err(|error| Failed::environment(format!("cargo: {error}")))?;
         let errors: Vec<_> = String::from_utf8_lossy(&built.stdout).lines().filter_map(Diagnostic::parse).collect();
         if built.status.success() {
-            let storm = target.join(if matches!(profile, "dev" | "test") { "debug" } else { profile }).join("storm");
+            let storm = target.join(if matches!(profile, "dev" | "test") { "debug" } else { profile }).join("mutants");
             fs::copy(&storm, self.program(number)).map_err(failed_at(&storm))?;
         } else if errors.is_empty() {
             return Err(Failed::environment(format!("cargo: {}", String::from_utf8_lossy(&built.stderr))));
