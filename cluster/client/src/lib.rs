@@ -15,6 +15,7 @@
 //! The modules, each depending only on those below it:
 //!
 //! ```text
+//!   tls, tls_files   certificates and tokens; the feature `tls` is on by default
 //!   builder, seeds   settings, and connecting to addresses
 //!   calls            one type for each kind of request, and the operator's requests
 //!   client, stream   the shared handle; pages as a stream of items
@@ -29,6 +30,9 @@ mod client;
 pub mod requester;
 mod seeds;
 mod stream;
+#[cfg(feature = "tls")]
+pub mod tls;
+mod tls_files;
 
 pub use bytes::Bytes;
 pub use stormglass_model::documents::{Comparison, Decimal, DocumentError, Patch};
@@ -52,3 +56,4 @@ pub use self::requester::{
 };
 pub use self::seeds::Addresses;
 pub use self::stream::Stream;
+pub use self::tls_files::TlsFiles;

@@ -45,10 +45,11 @@ use stormglass_group::is_wildcard;
 pub use self::compaction::{parse_compaction, parse_strategy, strategy_text};
 pub use self::raw::VARIABLE_PREFIX;
 use self::raw::{RawConfig, Size, with_nearest_key};
-pub use self::security::{SecurityConfig, TlsFiles};
+pub use self::security::SecurityConfig;
 use crate::ring::{Placement, PlacementError};
 use crate::text::{check_yaml, without_mark, yaml_fault};
 use crate::world::NodeId;
+pub use stormglass_client::TlsFiles;
 
 /// Minimum WAL segment size. A smaller segment would hold little more than its header.
 pub const WAL_SEGMENT_BYTES_MIN: u64 = 1024;

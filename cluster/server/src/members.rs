@@ -7,13 +7,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use serde_json::Value;
+use stormglass_client::tls::ClientSecurity;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Answer, GroupStatus, Member, Request};
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::{Guard, RealClusterWorld};
 
 use crate::Error;
-use crate::security::ClientSecurity;
 
 /// The metadata group's status, as the connected node sees it.
 pub async fn status_of(client: &Client, timeout: Duration) -> Result<GroupStatus, Error> {

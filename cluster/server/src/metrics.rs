@@ -22,13 +22,13 @@ use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, NoLabelSet, prometheus_text};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
+use stormglass_client::tls::Tls;
 use stormglass_node::node::Node;
 use stormglass_node::system::{LatencyHistogram, OperationCount};
 use stormglass_node::vitals::Vitals;
 use stormglass_world::{Clock as _, World as _};
 
 use crate::security::NodeSecurity;
-use crate::tls::Tls;
 
 pub(crate) const CONTENT_TYPE: &str = prometheus_text::CONTENT_TYPE;
 

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use stormglass_client::tls::BearerToken;
 use stormglass_client::{Client, ErrorCode};
-use stormglass_server::security::BearerToken;
 
 use super::requests::guard;
 use super::secured::Secured;

@@ -13,10 +13,9 @@ use cluster::world::real::{Ending, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, Network, NodeId, Peer};
 use engine::world::Rng;
 use serde_json::json;
+use stormglass_client::tls::{BearerToken, ClientSecurity, Role, Tls};
 use stormglass_protocol::api::{self, Request};
 use stormglass_protocol::message::{Call, Header, Message, ReplicaRequest};
-use stormglass_server::security::{BearerToken, ClientSecurity};
-use stormglass_server::tls::{Role, Tls};
 
 use super::secured::{Secured, run_in};
 use crate::support::{PATIENCE, lacks};

@@ -9,10 +9,11 @@ use std::time::{Duration, SystemTime};
 
 use clap::{Args, Subcommand};
 use serde_json::json;
+use stormglass_client::tls::BearerToken;
 use stormglass_node::access::{Grants, Policy, Principal, Token};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_server::Error;
-use stormglass_server::security::{AccessKeys, BearerToken};
+use stormglass_server::security::AccessKeys;
 
 use crate::arguments::Asked;
 use crate::connection::admin;

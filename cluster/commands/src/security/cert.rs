@@ -14,10 +14,11 @@ use std::time::{Duration, SystemTime};
 
 use clap::{Args, Subcommand};
 use serde_json::json;
+use stormglass_client::tls::CertificateInfo;
 use stormglass_node::config::{TlsFiles, parse_duration};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
-use stormglass_server::tls::{Authority, CertificateInfo, Issued};
+use stormglass_server::tls::{Authority, Issued};
 
 use crate::data::keys::warn;
 use crate::error::Failed;

@@ -5,10 +5,8 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use stormglass_node::config::TlsFiles;
+use stormglass_client::tls::{BearerToken, ClientSecurity};
 use stormglass_server::members::dial_securely;
-use stormglass_server::security::{BearerToken, ClientSecurity};
-use stormglass_server::tls::{Role, Tls};
 
 use crate::error::Failed;
 
@@ -51,8 +49,7 @@ impl Credentials {
                 )));
             }
             (Some(directory), token) => {
-                let tls = Tls::load(&TlsFiles::in_directory(&directory), Role::Client).map_err(Failed::usage)?;
-                dial_securely(ClientSecurity::new(tls, token));
+                dial_securely(ClientSecurity::in_directory(directory, token).map_err(Failed::usage)?);
             }
         }
         Ok(())

@@ -5,11 +5,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use stormglass_client::tls::{Role, Tls};
 use stormglass_node::config::ServeConfig;
 use stormglass_server::http::Origin;
 use stormglass_server::members::dial_securely;
 use stormglass_server::security::{AccessKeys, AuditLog, NodeSecurity};
-use stormglass_server::tls::{Role, Tls};
 
 use super::arguments::Serve;
 use crate::arguments::{load_serve_config, parse_serve_config};

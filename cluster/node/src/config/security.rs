@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde::Deserialize;
+use stormglass_client::TlsFiles;
 
 use super::parse_duration;
 use crate::access::{Policy, check_principal_name};
@@ -22,25 +23,6 @@ const REVOCATION_TIMEOUT_MIN: Duration = Duration::from_secs(5);
 
 pub(super) const KEYS: [&str; 8] =
     ["certs", "ca", "certificate", "key", "mode", "admin_certificates", "revocation_timeout", "audit_log"];
-
-/// The paths of PEM files.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct TlsFiles {
-    /// The trusted certificate authorities.
-    pub ca: PathBuf,
-    /// The own certificate, followed by any intermediate ones.
-    pub certificate: PathBuf,
-    /// Its private key.
-    pub key: PathBuf,
-}
-
-impl TlsFiles {
-    /// The files in a directory, named as in a Kubernetes TLS secret.
-    pub fn in_directory(directory: &Path) -> Self {
-        Self { ca: directory.join("ca.crt"), certificate: directory.join("tls.crt"), key: directory.join("tls.key") }
-    }
-}
 
 /// A validated `security:` section.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use axum::http::HeaderMap;
 use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
+use stormglass_client::tls::BearerToken;
 use stormglass_node::access::{AuditEvent, Caller, Credential, Need, Origin};
 use stormglass_node::outcome::ErrorCode;
 
@@ -15,7 +16,6 @@ use super::connection::Connection;
 use super::endpoint::Endpoint;
 use super::problem::Problem;
 use super::{Served, headers};
-use crate::security::BearerToken;
 
 /// Who may call an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -14,16 +14,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use ring::hmac;
+use stormglass_client::tls::{BearerToken, Chain, ClientSecurity, Tls, first_of, login};
 use stormglass_node::access::{AuditEvent, Credential, Origin, Policy, SecurityHooks};
 use stormglass_node::node::Node;
 use stormglass_node::outcome::Error;
 use stormglass_node::world::real::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
 use stormglass_node::world::{ClientId, NodeId, Peer};
 
-use super::outbound::first_of;
+use super::AuditLog;
 use super::plaintext::Plaintext;
-use super::{AuditLog, BearerToken, ClientSecurity, login};
-use crate::tls::{Chain, Tls, starts_tls};
+use crate::tls::starts_tls;
 
 /// How often a client's login looks whether the node has opened its data.
 const STARTUP_POLL: Duration = Duration::from_millis(20);

@@ -8,11 +8,10 @@ use rcgen::{
     KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PublicKeyData as _,
 };
 use ring::rand::SystemRandom;
+use stormglass_client::tls::certificate::{BACKDATED, CertificateInfo, certificates_in, pem_text, serial_number};
 use stormglass_node::access::check_principal_name;
 use stormglass_node::world::NodeId;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
-
-use super::certificate::{BACKDATED, CertificateInfo, certificates_in, pem_text, serial_number};
 
 const VALIDITY_MAX: Duration = Duration::from_secs(100 * 365 * 24 * 3_600);
 

@@ -1,23 +1,11 @@
-//! Certificates and TLS, with `rustls`.
-//!
-//! ```text
-//!   certificate.rs   what a certificate says         trust.rs    one loaded set of files, and verification against it
-//!   reload.rs        follows changes to the files    issue.rs    a small certificate authority, for `stormglass cert`
-//! ```
-//!
-//! A certificate is node n1's if it has the DNS name `n1` and is valid for server authentication. Nodes and commands check that name
-//! instead of the address that they dialled, because addresses change. Any other certificate is a client's, named by its common name.
+//! What only nodes and operators need of TLS: a small certificate authority for `stormglass cert`, and telling TLS from plaintext.
+//! The rest is in [`stormglass_client::tls`].
 
-mod certificate;
 mod issue;
-mod reload;
-mod trust;
 
-pub use self::certificate::CertificateInfo;
+pub use stormglass_client::tls::{Role, Tls};
+
 pub use self::issue::{Authority, Issued};
-pub use self::reload::Tls;
-pub(crate) use self::trust::Chain;
-pub use self::trust::Role;
 
 /// The first byte of a TLS connection.
 const HANDSHAKE_RECORD: u8 = 0x16;

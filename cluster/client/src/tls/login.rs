@@ -8,18 +8,20 @@
 
 use std::io;
 
-use stormglass_node::world::real::Duplex;
+use stormglass_protocol::network::Duplex;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 const BYTES_MAX: usize = 1_024;
 
-pub(super) async fn send(stream: &mut impl Duplex, text: &str) -> io::Result<()> {
+/// Sends one message, cut to its limit.
+pub async fn send(stream: &mut impl Duplex, text: &str) -> io::Result<()> {
     let text = &text.as_bytes()[..text.len().min(BYTES_MAX)];
     stream.write_all(&[&(text.len() as u16).to_le_bytes(), text].concat()).await?;
     stream.flush().await
 }
 
-pub(super) async fn receive(stream: &mut impl Duplex) -> io::Result<String> {
+/// Receives one message.
+pub async fn receive(stream: &mut impl Duplex) -> io::Result<String> {
     let length = usize::from(stream.read_u16_le().await?);
     if length > BYTES_MAX {
         return Err(io::Error::other("malformed login message"));

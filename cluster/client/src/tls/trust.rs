@@ -14,14 +14,14 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, RootCertStore, ServerConfig, SignatureScheme};
-use stormglass_node::access::Credential;
-use stormglass_node::config::TlsFiles;
-use stormglass_node::world::NodeId;
+use stormglass_model::access::Credential;
+use stormglass_world::NodeId;
 
 use super::certificate::{CertificateInfo, certificates_in, pem_text};
+use crate::TlsFiles;
 
 /// A certificate, followed by its intermediate ones.
-pub(crate) type Chain = Vec<CertificateDer<'static>>;
+pub type Chain = Vec<CertificateDer<'static>>;
 
 /// Whose files they are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,17 +41,19 @@ pub(super) struct Contents {
 }
 
 /// See the module.
-pub(crate) struct Trust {
+pub struct Trust {
     servers: Arc<ChainVerifier>,
     clients: Arc<dyn ClientCertVerifier>,
-    pub(crate) as_client: Arc<ClientConfig>,
+    /// How it connects.
+    pub as_client: Arc<ClientConfig>,
     /// `None` for a client.
-    pub(crate) as_server: Option<Arc<ServerConfig>>,
-    pub(crate) own: Option<CertificateInfo>,
+    pub as_server: Option<Arc<ServerConfig>>,
+    /// Its own certificate, if it has one.
+    pub own: Option<CertificateInfo>,
     /// When the first certificate of the own chain expires.
-    pub(crate) own_expires: Option<SystemTime>,
+    pub own_expires: Option<SystemTime>,
     /// When the first authority expires.
-    pub(crate) ca_expires: Option<SystemTime>,
+    pub ca_expires: Option<SystemTime>,
 }
 
 impl Trust {
@@ -98,7 +100,7 @@ impl Trust {
 
     /// Checks that a chain is now valid for `node`.
     /// Returns when it was issued, in microseconds since 1970.
-    pub(crate) fn check_node(&self, chain: &[CertificateDer<'_>], node: NodeId) -> Result<u64, String> {
+    pub fn check_node(&self, chain: &[CertificateDer<'_>], node: NodeId) -> Result<u64, String> {
         let (own, intermediates) = chain.split_first().ok_or_else(|| format!("{node} presented no certificate"))?;
         let info = CertificateInfo::of(own)?;
         if !info.nodes().any(|named| named == node) {
@@ -111,7 +113,7 @@ impl Trust {
     }
 
     /// Checks that a chain is now valid for a client, and returns what it proves.
-    pub(crate) fn check_client(&self, chain: &[CertificateDer<'_>]) -> Result<Credential, String> {
+    pub fn check_client(&self, chain: &[CertificateDer<'_>]) -> Result<Credential, String> {
         let Some((own, intermediates)) = chain.split_first() else { return Ok(Credential::None) };
         self.clients.verify_client_cert(own, intermediates, UnixTime::now()).map_err(explain)?;
         let info = CertificateInfo::of(own)?;

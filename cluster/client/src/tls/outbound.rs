@@ -3,13 +3,15 @@
 //! Only a permissive node falls back to plaintext, and it has no token to leak.
 
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
 
-use stormglass_node::world::real::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
-use stormglass_node::world::{NodeId, Peer};
+use stormglass_protocol::network::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
+use stormglass_world::{NodeId, Peer};
 use tokio::io::AsyncBufReadExt as _;
 
-use super::{BearerToken, login};
+use super::{BearerToken, Role, login};
+use crate::TlsFiles;
 use crate::tls::Tls;
 
 /// How a process connects to nodes.
@@ -26,12 +28,23 @@ impl ClientSecurity {
         Self { tls, token, falls_back: false }
     }
 
-    pub(super) fn of_node(tls: Arc<Tls>, is_permissive: bool) -> Self {
+    /// Uses `ca.crt` in `directory`, and `tls.crt` with `tls.key` if they are there.
+    ///
+    /// # Errors
+    ///
+    /// What is wrong, and in which file.
+    pub fn in_directory(directory: impl AsRef<Path>, token: Option<BearerToken>) -> Result<Self, String> {
+        let tls = Tls::load(&TlsFiles::in_directory(directory.as_ref()), Role::Client)?;
+        Ok(Self::new(tls, token))
+    }
+
+    /// How a node connects to the others. A permissive one falls back to plaintext.
+    pub fn of_node(tls: Arc<Tls>, is_permissive: bool) -> Self {
         Self { tls, token: None, falls_back: is_permissive }
     }
 
     /// `admit` gets the node, and the time at which its certificate was issued. The future that it returns ends the connection.
-    pub(super) async fn open<Revoked: Future<Output = Ending> + Send + 'static>(
+    pub async fn open<Revoked: Future<Output = Ending> + Send + 'static>(
         &self,
         address: &str,
         handshake: Handshake,
@@ -62,7 +75,7 @@ impl ClientSecurity {
 }
 
 /// The earlier of two reasons to end a connection.
-pub(super) async fn first_of(one: impl Future<Output = Ending>, other: impl Future<Output = Ending>) -> Ending {
+pub async fn first_of(one: impl Future<Output = Ending>, other: impl Future<Output = Ending>) -> Ending {
     tokio::select! {
         biased;
         ending = one => ending,

@@ -15,13 +15,13 @@ use std::time::{Duration, SystemTime};
 
 use arc_swap::ArcSwap;
 use rustls::pki_types::ServerName;
-use stormglass_node::config::TlsFiles;
-use stormglass_node::world::NodeId;
-use stormglass_node::world::real::{Duplex, Ending};
+use stormglass_protocol::network::{Duplex, Ending};
+use stormglass_world::NodeId;
 use tokio::sync::Notify;
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
 use super::trust::{Chain, Contents, Role, Trust, explain, first_expiry};
+use crate::TlsFiles;
 
 const POLL: Duration = Duration::from_secs(1);
 
@@ -62,7 +62,8 @@ impl Tls {
             .map(drop)
     }
 
-    pub(crate) fn trust(&self) -> Arc<Trust> {
+    /// The files that are in use now.
+    pub fn trust(&self) -> Arc<Trust> {
         self.trust.load_full()
     }
 
@@ -72,12 +73,12 @@ impl Tls {
     }
 
     /// Whether the files have changed into something unusable.
-    pub(crate) fn has_invalid_files(&self) -> bool {
+    pub fn has_invalid_files(&self) -> bool {
         self.has_invalid_files.load(Ordering::Relaxed)
     }
 
     /// The server's side of the handshake. Returns the client's chain, which may be empty.
-    pub(crate) async fn accept<S: Duplex>(&self, stream: S) -> Result<(server::TlsStream<S>, Chain), Ending> {
+    pub async fn accept<S: Duplex>(&self, stream: S) -> Result<(server::TlsStream<S>, Chain), Ending> {
         let config = self.trust().as_server.clone().expect("only a node accepts connections");
         let stream = TlsAcceptor::from(config).accept(stream).await.map_err(Self::ending)?;
         let chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
@@ -85,7 +86,7 @@ impl Tls {
     }
 
     /// The client's side. The caller must check that the chain belongs to the node that it expects.
-    pub(crate) async fn connect<S: Duplex>(&self, stream: S) -> io::Result<(client::TlsStream<S>, Chain)> {
+    pub async fn connect<S: Duplex>(&self, stream: S) -> io::Result<(client::TlsStream<S>, Chain)> {
         let name = ServerName::try_from("stormglass").expect("a valid DNS name");
         let stream = TlsConnector::from(self.trust().as_client.clone()).connect(name, stream).await?;
         let chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
@@ -93,7 +94,7 @@ impl Tls {
     }
 
     /// Tells a failure of TLS from one of the network.
-    pub(crate) fn ending(error: io::Error) -> Ending {
+    pub fn ending(error: io::Error) -> Ending {
         match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
             Some(error) => Ending::unauthenticated(format!("TLS failed: {}", explain(error.clone()))),
             None => error.into(),
@@ -101,7 +102,7 @@ impl Tls {
     }
 
     /// Completes, with the reason, once the chain has expired or its authority was removed. `node` is the node that it must name.
-    pub(crate) async fn distrusted(self: Arc<Self>, chain: Chain, node: Option<NodeId>) -> Ending {
+    pub async fn distrusted(self: Arc<Self>, chain: Chain, node: Option<NodeId>) -> Ending {
         let expires = first_expiry(&chain).ok().flatten();
         loop {
             let mut changed = pin!(self.changed.notified());

@@ -6,17 +6,17 @@ use std::time::{Duration, SystemTime};
 
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
-use stormglass_node::world::NodeId;
+use stormglass_world::NodeId;
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 
 /// Certificates are backdated, for machines whose clocks are behind.
-pub(super) const BACKDATED: Duration = Duration::from_secs(3_600);
+pub const BACKDATED: Duration = Duration::from_secs(3_600);
 
 /// Begins a serial number that has the time of issue, which tells a new certificate from one that was revoked a moment earlier.
 const SERIAL_PREFIX: &[u8] = b"SG";
 
 /// The serial number of a certificate that is issued now. `unique` is random.
-pub(super) fn serial_number(now: SystemTime, unique: &[u8]) -> Vec<u8> {
+pub fn serial_number(now: SystemTime, unique: &[u8]) -> Vec<u8> {
     let micros = now.duration_since(SystemTime::UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64);
     [SERIAL_PREFIX, &micros.to_be_bytes(), unique].concat()
 }
@@ -55,7 +55,8 @@ impl CertificateInfo {
         certificates_in(pem)?.iter().map(Self::of).collect()
     }
 
-    pub(super) fn of(der: &CertificateDer<'_>) -> Result<Self, String> {
+    /// Describes one certificate.
+    pub fn of(der: &CertificateDer<'_>) -> Result<Self, String> {
         let (_, parsed) = X509Certificate::from_der(der).map_err(|error| format!("malformed certificate: {error}"))?;
         let names: Vec<_> = parsed.subject().iter_common_name().collect();
         let name = if let [only] = names[..] { only.as_str().unwrap_or_default() } else { "" };
@@ -84,21 +85,22 @@ impl CertificateInfo {
     }
 
     /// Whether one of its names is `host`, which is in lower case, or is a wildcard for it.
-    pub(crate) fn names_host(&self, host: &str) -> bool {
+    pub fn names_host(&self, host: &str) -> bool {
         let parent = host.split_once('.').map(|(_, parent)| parent);
         self.hosts.iter().any(|name| name == host || name.strip_prefix("*.").is_some_and(|rest| Some(rest) == parent))
     }
 }
 
 /// The text of a PEM file, whatever encoding and line ends an editor saved it with.
-pub(super) fn pem_text(bytes: &[u8]) -> Result<String, String> {
-    let text = stormglass_node::text::decode(bytes.to_vec()).map_err(|_| "not a PEM file".to_string())?;
-    let lines = stormglass_node::text::without_mark(&text).split(['\r', '\n']).map(str::trim);
+pub fn pem_text(bytes: &[u8]) -> Result<String, String> {
+    let text = stormglass_text::decode(bytes.to_vec()).map_err(|_| "not a PEM file".to_string())?;
+    let lines = stormglass_text::without_mark(&text).split(['\r', '\n']).map(str::trim);
     // Concatenated files may lack a newline, or have a byte order mark, between them.
     Ok(lines.collect::<Vec<_>>().join("\n").replace('\u{feff}', "").replace("----------", "-----\n-----") + "\n")
 }
 
-pub(super) fn certificates_in(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
+/// The certificates in a PEM file; at least one.
+pub fn certificates_in(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     let text = pem_text(pem)?;
     match CertificateDer::pem_slice_iter(text.as_bytes()).collect::<Result<Vec<_>, _>>() {
         Ok(all) if all.is_empty() => Err("no certificate found: expected -----BEGIN CERTIFICATE-----".to_string()),
