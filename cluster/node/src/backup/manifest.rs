@@ -14,10 +14,8 @@ use engine::Error;
 use engine::world::{Access, Disk, DiskError, DiskErrorKind, File};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use stormglass_metadata::ring::{Placement, PlacementError};
 
 use super::Coverage;
-use crate::metadata::Keyspaces;
 use crate::world::NodeId;
 
 /// The largest manifest that is read.
@@ -73,15 +71,6 @@ impl Manifest {
     /// Whether it is [degraded](Coverage::is_degraded) for any keyspace.
     pub fn is_degraded(&self) -> bool {
         self.coverage.iter().any(|coverage| coverage.is_degraded)
-    }
-
-    /// Adds the marks that a client of 0.1.4 does not set. The retention depends on them. `placement` is that of the backup's epoch.
-    pub(super) fn mark_degraded(&mut self, placement: &Placement, keyspaces: &Keyspaces) -> Result<(), PlacementError> {
-        let known = Coverage::of_cluster(placement, keyspaces, &self.excluded)?;
-        for coverage in &mut self.coverage {
-            coverage.is_degraded |= known.iter().any(|own| own.replication == coverage.replication && own.is_degraded);
-        }
-        Ok(())
     }
 
     /// Reads the manifest of a backup in a node's folder; `None` if it has none.

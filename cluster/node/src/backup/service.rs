@@ -253,12 +253,10 @@ impl Backups {
         self.with_job(id, |job| job.fail(reply));
     }
 
-    async fn run_stages(&self, mut manifest: Manifest) -> Result<(), Interruption> {
+    async fn run_stages(&self, manifest: Manifest) -> Result<(), Interruption> {
         let id = manifest.id;
         let number = manifest.number;
-        let placement = self.require_placement(&manifest)?;
-        let marked = manifest.mark_degraded(&placement, &self.context.keyspaces());
-        marked.map_err(|error| BackupReply::Failed(error.to_string()))?;
+        self.require_placement(&manifest)?;
         let checkpoint = self.checkpoint_with_all(&manifest).await?;
         self.require_placement(&manifest)?;
         self.finish_stage(id, Stage::Checkpoint).await?;

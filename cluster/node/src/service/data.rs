@@ -212,11 +212,13 @@ impl Handler<ClientDelete> for DataService {
 
 impl Handler<Box<ClientChange>> for DataService {
     async fn handle(&self, call: Call, change: Box<ClientChange>) -> Result<Outcome<ChangeReply>, Error> {
-        let ClientChange { key, value, level, keyspace, condition, shape: revision, .. } = *change;
+        let ClientChange { key, value, level, keyspace, condition, shape, .. } = *change;
+        if shape.is_some() {
+            return Err(Error::invalid_request("this client is too old to patch a document; rebuild it"));
+        }
         let malformed = || Error::invalid_request("malformed condition");
         let condition = condition.map(|condition| Condition::from_wire(condition).ok_or_else(malformed)).transpose()?;
-        let command =
-            RegisterCommand { condition, revision, ..RegisterCommand::new(key, RegisterOperation::Write(value)) };
+        let command = RegisterCommand { condition, ..RegisterCommand::new(key, RegisterOperation::Write(value)) };
         Ok(self.register(call, RegisterRequest { keyspace, level, command }).await?.and_then(ChangeReply::of))
     }
 }

@@ -98,7 +98,7 @@ pub struct ClientChange {
     /// The precondition; absent for an unconditional change.
     #[prost(message, optional, tag = "6")]
     pub condition: Option<ChangeCondition>,
-    /// For a patched document, the schema version in which it was read. If that version has changed, nothing is written.
+    /// Set by a client that has patched the document itself. Such a request is refused.
     #[prost(uint64, optional, tag = "7")]
     pub shape: Option<u64>,
 }

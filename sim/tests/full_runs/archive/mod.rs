@@ -6,14 +6,12 @@ mod bucket;
 mod nodes;
 mod operations;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::time::Duration;
 
-use cluster::backup::{Manifest, back_up_cluster};
 use cluster::metadata::CLUSTER_VERSION;
-use serde_json::json;
 use stormglass_client::Level;
 use stormglass_runtime::{Simulator, run_sealed};
 use stormglass_server::archive::{Catalog, StoredBackup, Task};
@@ -112,59 +110,6 @@ fn backups_of_nodes_that_lost_their_disks_do_not_displace_the_last_one_with_thei
     for seed in 1..=crate::quick_or_thorough(1, 20) {
         run_sealed(seed, run);
     }
-}
-
-/// Drives a backup like `earlier` with the requests of 0.1.4, whose manifest has no `is_degraded`.
-async fn back_up_as_released_client(cluster: &Cluster, earlier: &Manifest, number: u32) {
-    let id = u64::from(number);
-    let mut manifest = json!(earlier);
-    manifest["id"] = json!(id);
-    manifest["number"] = json!(number);
-    manifest["coverage"][0].as_object_mut().unwrap().remove("is_degraded").unwrap();
-    let checkpoint = json!({ "backup_checkpoint": { "manifest": manifest } });
-    for step in [checkpoint, json!({ "backup_copy": { "id": id } }), json!({ "backup_commit": { "id": id } })] {
-        let mut replies = Vec::new();
-        while replies != vec![json!("done"); cluster.machines.len()] {
-            replies.clear();
-            for node in cluster.machines.keys() {
-                let request = serde_json::from_str(&step.to_string()).unwrap();
-                let (reply, _) = cluster.connect(*node).await.backup_step(request, TIMEOUT).await.unwrap();
-                replies.push(json!(reply));
-            }
-            assert!(replies.iter().all(|reply| reply == "done" || reply == "working"), "{replies:?}");
-        }
-    }
-}
-
-#[test]
-fn nodes_mark_the_backup_of_a_released_client_as_degraded() {
-    run_sealed(1, async |simulator| {
-        let mut cluster = lose_two_of_five(simulator).await;
-        let interval = cluster.policy.interval.take();
-        let mut clients = BTreeMap::new();
-        for (node, machine) in &cluster.machines {
-            machine.kill();
-            if node.0 >= 4 {
-                machine.disk().replace(None);
-            }
-            cluster.start(*node);
-            clients.insert(*node, cluster.connect(*node).await);
-        }
-        cluster.simulator.sleep_micros(30 * SECOND_MICROS).await;
-        let id = Catalog::read(&*cluster.bucket, None).await.unwrap().complete()[0].cluster;
-        let earlier = back_up_cluster(id, &mut clients, &[], TIMEOUT, |_, _| ()).await.unwrap().manifest;
-        cluster.expect_backups(1, 60).await;
-        for number in (earlier.number + 1..).take(KEEP) {
-            back_up_as_released_client(&cluster, &earlier, number).await;
-            cluster.expect_backups(1, 60).await;
-        }
-        cluster.simulator.sleep_micros(40 * SECOND_MICROS).await;
-        let stored = Catalog::read(&*cluster.bucket, None).await.unwrap().complete();
-        assert_eq!(stored.iter().map(StoredBackup::is_degraded).collect::<Vec<_>>(), [false, true, true]);
-        assert_eq!(cluster.status.report().stored_degraded, Some(KEEP));
-        cluster.policy.interval = interval;
-        cluster.restore_from_nothing().await;
-    });
 }
 
 #[test]

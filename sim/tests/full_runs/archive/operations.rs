@@ -200,8 +200,7 @@ impl Operator<'_> {
     async fn change(&self, command: Command, is_done: impl Fn(&Metadata) -> bool) {
         let request = Request::Change(command);
         while !is_done(&self.topology().await) {
-            if let Err(failure) = self.cluster.connect(CONTACT).await.administer(request.clone().into(), TIMEOUT).await
-            {
+            if let Err(failure) = self.cluster.connect(CONTACT).await.administer(request.clone(), TIMEOUT).await {
                 println!("{request:?}: {}", failure.message);
             }
             self.cluster.simulator.sleep_micros(SECOND_MICROS).await;

@@ -45,7 +45,6 @@ fn holding_failure(update: Update) -> Update {
 fn update(command: &RegisterCommand, keyspace: u32, rules: Rules) -> Result<Update, Error> {
     let effect = change(command, &rules)?;
     let stated = command.stated();
-    let is_outdated = command.revision.is_some_and(|revision| revision != rules.revision());
     let mut requirements = command.requirements.clone();
     requirements.extend(command.condition.clone().map(Requirement::from));
     let cannot_claim = command.staging.is_none() && rules.tracking(keyspace).is_some_and(|it| !it.unique.is_empty());
@@ -58,7 +57,7 @@ fn update(command: &RegisterCommand, keyspace: u32, rules: Rules) -> Result<Upda
                 Err(error) => return Effect::Reject(Rejection::Invalid(error)),
             }
         }
-        match if is_outdated { Effect::Differs } else { effect(current) } {
+        match effect(current) {
             Effect::Write(written) if cannot_claim && !new_claims(&rules, keyspace, current, &written).is_empty() => {
                 Effect::Reject(Rejection::NeedsTransaction)
             }
@@ -83,8 +82,7 @@ fn change(command: &RegisterCommand, rules: &Rules) -> Result<Change, Error> {
             // One change in a feed can have two values of the greatest size.
             value.as_deref().filter(|_| !rules.is_internal()).map_or(Ok(()), limits::check_value)?;
             let written = value.map(|value| rules.accept(value, stated)).transpose()?.unwrap_or_default();
-            // An older client patches by writing the whole document with the revision that it read.
-            let expires = expires.or(command.revision.is_none().then_some(None));
+            let expires = expires.or(Some(None));
             Box::new(move |current| Effect::Write(written.clone().expiring(unless_kept(expires, current), current)))
         }
         RegisterOperation::Modify(modification) => {

@@ -121,7 +121,6 @@ impl SchemaVersions {
             (None, Some(conversion)) => match conversion.infer(&document) {
                 Inferred::Is(side) => side,
                 Inferred::Either => self.target,
-                Inferred::Ambiguous if stated == Stated::AsServed => self.target,
                 Inferred::Ambiguous => return Err(self.ambiguous("document")),
             },
         };

@@ -33,8 +33,6 @@ pub enum Upkeep {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stated {
     Nothing,
-    /// It is derived from a value that this keyspace has just served.
-    AsServed,
     Version(u32),
 }
 
@@ -45,7 +43,7 @@ pub enum RegisterOperation {
     /// `None` deletes.
     Write(Option<Bytes>),
     Modify(Modification),
-    /// Writes an item of a table, with a condition or an update that `stormglass-items` has encoded. If that fails or changes nothing,
+    /// Writes an item of a table, with a condition or an update that the model's `items` has encoded. If that fails or changes nothing,
     /// the reply is the current item.
     ChangeItem(Bytes, Returned),
     Upkeep(Upkeep),
@@ -66,13 +64,11 @@ pub enum Returned {
 pub struct RegisterCommand {
     pub key: Bytes,
     pub operation: RegisterOperation,
-    /// The one that older nodes know.
+    /// The first condition, which has a field of its own on the wire.
     pub condition: Option<Condition>,
     /// Further conditions.
     pub requirements: Vec<Requirement>,
     pub options: WriteOptions,
-    /// The revision in which an older client read the document that it has patched. The condition fails in any other.
-    pub revision: Option<u64>,
     /// Set by the coordinator of a write or by its client.
     pub id: Option<RequestId>,
     /// The id that the keyspace had for the write's coordinator. After a truncation its name has another, without the receipts.
@@ -112,7 +108,6 @@ impl RegisterCommand {
             condition: None,
             requirements: Vec::new(),
             options: WriteOptions::default(),
-            revision: None,
             id: None,
             keyspace_id: None,
             is_for_scan: false,
@@ -128,8 +123,7 @@ impl RegisterCommand {
     }
 
     pub fn stated(&self) -> Stated {
-        let otherwise = if self.revision.is_some() { Stated::AsServed } else { Stated::Nothing };
-        self.options.schema_version.map_or(otherwise, Stated::Version)
+        self.options.schema_version.map_or(Stated::Nothing, Stated::Version)
     }
 
     pub fn is_write(&self) -> bool {
@@ -146,7 +140,7 @@ impl RegisterCommand {
 
     /// Whether its reply tells anything about the key's value, and so needs the read grant.
     pub fn reveals_value(&self) -> bool {
-        let is_conditional = self.condition.is_some() || self.revision.is_some() || !self.requirements.is_empty();
+        let is_conditional = self.condition.is_some() || !self.requirements.is_empty();
         is_conditional || !matches!(self.operation, RegisterOperation::Write(_))
     }
 

@@ -88,6 +88,7 @@ struct Encoded {
     condition: Option<ChangeCondition>,
     #[prost(uint32, optional, tag = "5")]
     schema_version: Option<u32>,
+    /// Only a client before 0.1.5 sets it, through a node of 0.1.5. Such a request is refused.
     #[prost(uint64, optional, tag = "6")]
     revision: Option<u64>,
     #[prost(oneof = "EncodedOperation", tags = "7, 8, 9, 10, 11, 12, 15, 25, 26, 27, 28, 29, 31")]
@@ -190,7 +191,7 @@ impl Payload for Box<RegisterRequest> {
             key: command.key,
             condition: command.condition.as_ref().map(Condition::to_wire),
             schema_version,
-            revision: command.revision,
+            revision: None,
             operation,
             path,
             expiry: expiry.map(Into::into),
@@ -210,7 +211,7 @@ impl Payload for Box<RegisterRequest> {
     }
 
     fn from_bytes(bytes: Bytes) -> Option<Self> {
-        let encoded = Encoded::from_bytes(bytes)?;
+        let encoded = Encoded::from_bytes(bytes).filter(|encoded| encoded.revision.is_none())?;
         let Encoded { keyspace, level, schema_version, keeps_expiry, path, .. } = encoded;
         let options = WriteOptions { schema_version, expiry: encoded.expiry.map(Into::into), keeps_expiry };
         let increment = |by| RegisterOperation::Modify(Modification::Increment { path, by });
@@ -246,7 +247,6 @@ impl Payload for Box<RegisterRequest> {
             condition,
             requirements: encoded.requirements.into_iter().map(EncodedRequirement::read).collect::<Option<_>>()?,
             options,
-            revision: encoded.revision,
             id: encoded.id,
             keyspace_id: encoded.keyspace_id,
             is_for_scan: encoded.is_for_scan,
