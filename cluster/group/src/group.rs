@@ -64,6 +64,8 @@ pub struct View {
     pub status: GroupStatus,
     /// Hash of the metadata; equal on all members at the same applied index.
     pub hash: u64,
+    /// The cluster version that the metadata records.
+    pub cluster_version: u32,
 }
 
 struct Shared {
@@ -563,5 +565,6 @@ impl Shared {
 }
 
 fn view(participant: &Participant) -> View {
-    View { status: participant.status(), hash: participant.metadata().hash() }
+    let metadata = participant.metadata();
+    View { status: participant.status(), hash: metadata.hash(), cluster_version: metadata.version() }
 }

@@ -212,6 +212,11 @@ fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
         ),
         gauge("metadata_has_leader", "1 if this node knows a metadata Raft leader.", flag(vitals.has_metadata_leader)),
         gauge(
+            "cluster_version",
+            "The cluster version; below 5 while old data is being upgraded.",
+            one(vitals.cluster_version.into()),
+        ),
+        gauge(
             "engine_accepts_writes",
             "1 if the storage engine accepts writes; 0 if its disk is full, hung or has failed.",
             flag(vitals.accepts_writes),

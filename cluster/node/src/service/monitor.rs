@@ -281,6 +281,7 @@ impl Monitor {
             is_ready: health.not_ready().is_none(),
             partitions_without_quorum: health.obstacles.partitions_without_quorum,
             has_metadata_leader: status.leader.is_some() && status.stopped.is_none(),
+            cluster_version: group.view().cluster_version,
             accepts_writes: replica.takes_writes().is_ok()
                 && replica.db().statistics().out_of_space.is_none()
                 && self.disk_fault().is_none()

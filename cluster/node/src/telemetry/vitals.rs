@@ -17,6 +17,8 @@ pub struct Vitals {
     pub partitions_without_quorum: usize,
     /// Whether it knows a metadata leader.
     pub has_metadata_leader: bool,
+    /// The cluster version that it knows; 1 before it has joined a cluster.
+    pub cluster_version: u32,
     /// Whether its storage engine and disk accept writes.
     pub accepts_writes: bool,
     /// How long the oldest write in progress has been waiting for the disk.
