@@ -1,4 +1,4 @@
-"""Carries a change feed, its cursors and unfinished transactions through a rolling upgrade from cluster version 4.
+"""Carries a change feed, its cursors and unfinished transactions through a rolling upgrade.
 
     feeds.py OLD_STORMGLASS NEW_STORMGLASS
 
