@@ -7,6 +7,11 @@
 #   cannot happen     followed by the failure that it would take
 # Code that clients, operators or faults can reach needs a workload, not an entry here.
 
+- reason: "production only: calls the operating system; runs use simulated clocks, disks, tasks and networks"
+  code:
+    - engine/world/src/real/*
+    - cluster/protocol/src/network/*
+
 - reason: "production only: parses node.yaml and human-readable sizes before a node starts"
   code:
     - cluster/node/src/config.rs

@@ -7,7 +7,7 @@ mechanism: >-
 check: serializability by cycles (G2)
 campaign: storm transactions
 edits:
-  - item: TransactionState::commit
+  - item: Transaction::commit
     replace: |-
       for key in self.writes.keys().chain(self.keys_read.iter().filter(|key| !self.writes.contains_key(*key)))
     with: |-

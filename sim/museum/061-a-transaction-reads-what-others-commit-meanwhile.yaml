@@ -6,7 +6,7 @@ mechanism: >-
 check: snapshot isolation by cycles (G-single)
 campaign: storm transactions
 edits:
-  - item: TransactionState::get
+  - item: Transaction::get
     replace: |-
       let found = finish!(self.db.get_at(&internal, &self.snapshot))?;
     with: |-

@@ -7,11 +7,11 @@ mechanism: >-
 check: snapshot isolation by cycles (lost update)
 campaign: storm transactions
 edits:
-  - item: TransactionState::commit
+  - item: Transaction::commit
     replace: |-
       let since = self.snapshot.sequence();
     with: ""
-  - item: TransactionState::commit
+  - item: Transaction::commit
     replace: |-
       let mut batch = self.db.batch();
     with: |-

@@ -6,13 +6,13 @@ mechanism: >-
 check: serializability by cycles with predicates (G2)
 campaign: storm transactions
 edits:
-  - item: TransactionState::scan
+  - item: Transaction::scan
     replace: |-
       if self.isolation == Isolation::Serializable {
           self.ranges_read.push(range.clone());
       }
     with: ""
-  - item: TransactionState::scan
+  - item: Transaction::scan
     replace: |-
       if own
     with: |-

@@ -9,7 +9,7 @@ mechanism: >-
 check: a change stream returns every write from its position in order, or an error
 campaign: not known
 edits:
-  - item: ChangeCursor::reopen
+  - item: Changes::reopen
     replace: |-
       Err(error) if error.kind == DiskErrorKind::NotFound => self.find().await.map(drop),
     with: |-

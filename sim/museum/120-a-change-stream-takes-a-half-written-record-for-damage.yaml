@@ -8,7 +8,7 @@ mechanism: >-
 check: a healthy WAL is never reported as corrupt; a change stream yields every write
 campaign: storm crashes
 edits:
-  - item: ChangeCursor::record
+  - item: Changes::record
     replace: |-
       Step::End | Step::Unreadable(_) if !self.is_fresh => self.reading = Some((*number, None, *position)),
     with: |-

@@ -14,7 +14,7 @@ edits:
       self.last_number = self.last_number.max(1);
   - item: Direct::execute
     replace: |-
-      *agreement = Agreement::of_reply(&header, &reply);
+      return Reply::decode(kind, reply);
     with: |-
-      *agreement = Agreement::of_reply(&header, &reply);
       self.last_number += 1;
+      return Reply::decode(kind, reply);

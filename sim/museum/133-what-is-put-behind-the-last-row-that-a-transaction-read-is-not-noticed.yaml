@@ -7,13 +7,13 @@ mechanism: >-
 check: transactions are serializable
 campaign: storm transactions
 edits:
-  - item: TransactionState::scan
+  - item: Transaction::scan
     replace: |-
       if self.isolation == Isolation::Serializable {
           self.ranges_read.push(range.clone());
       }
     with: ""
-  - item: TransactionState::scan
+  - item: Transaction::scan
     replace: |-
       while found.len() < limit {
           let Some((key, Entry { value, .. })) = iteration.next().await? else { break };

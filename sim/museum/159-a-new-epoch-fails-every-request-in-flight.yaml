@@ -8,6 +8,6 @@ campaign: storm run over the library
 edits:
   - item: NodeContext::follow
     replace: |-
-      let (group, epoch) = (self.group.as_ref()?, newer_epoch?);
+      let epoch = newer_epoch?;
     with: |-
-      let (group, epoch) = (self.group.as_ref()?, newer_epoch.filter(|_| false)?);
+      let epoch = newer_epoch.filter(|_| false)?;

@@ -9,13 +9,13 @@ check: lost update, write skew
 campaign: storm transactions
 blind: true
 edits:
-  - item: TransactionState::scan
+  - item: Transaction::scan
     replace: |-
       if self.isolation == Isolation::Serializable {
           self.ranges_read.push(range.clone());
       }
     with: ""
-  - item: TransactionState::scan
+  - item: Transaction::scan
     replace: |-
       while found.len() > limit {
           found.pop_last();

@@ -8,7 +8,7 @@ check: write skew
 campaign: storm transactions
 blind: true
 edits:
-  - item: TransactionState::get
+  - item: Transaction::get
     replace: |-
       Ok(found.map(|entry| entry.value))
     with: |-

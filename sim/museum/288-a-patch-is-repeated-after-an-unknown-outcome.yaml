@@ -10,12 +10,15 @@ blind: true
 edits:
   - item: Requester::patch
     replace: |-
-      let patched = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout).await;
+      Box::pin(self.modify(key, Modification::Patch(patch.clone()), version, level, timeout))
     with: |-
-      let mut patched = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout / 3).await;
-      if version.is_none() && patched.result.as_ref().is_err_and(Error::is_unknown) {
-          let again = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout / 2).await;
-          if matches!(again.result, Ok(Patched::Made { .. })) {
-              patched = again;
+      Box::pin(async move {
+          let mut patched = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout / 3).await;
+          if version.is_none() && patched.result.as_ref().is_err_and(|error| error.is_unknown()) {
+              let again = self.modify(key, Modification::Patch(patch.clone()), version, level, timeout / 2).await;
+              if matches!(again.result, Ok(Patched::Made { .. })) {
+                  patched = again;
+              }
           }
-      }
+          patched
+      })

@@ -7,9 +7,9 @@ campaign: storm fuzz scenarios/rebuild-accept-loss.yaml
 edits:
   - item: Metadata::accept_loss
     replace: |-
-      if self.supports(Feature::Handover)
+      if self.has_rule(Rule::Handover)
     with: |-
-      if self.supports(Feature::Handover) && self.filling(node).is_err()
+      if self.has_rule(Rule::Handover) && self.filling(node).is_err()
   - item: Round::run
     replace: |-
       let sources = self.plan().sources();

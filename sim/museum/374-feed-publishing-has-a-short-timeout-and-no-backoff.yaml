@@ -53,7 +53,7 @@ edits:
       Delivery::expiring(lane_of(R::KIND, Lane::Request), timeout)
     with: |-
       Delivery::default()
-  # Every step moves whole rows, and every append passes through the head.
+  # Every step moves whole rows.
   - item: Outbox::own_read
     replace: |-
       !is_worthwhile
@@ -64,8 +64,3 @@ edits:
       known.is_empty()
     with: |-
       true
-  - item: Publisher::append
-    replace: |-
-      supports(Feature::DirectSegments)
-    with: |-
-      supports(Feature::DirectSegments) && new.changes.is_empty()

@@ -8,6 +8,6 @@ campaign: storm fuzz swarm
 edits:
   - item: Metadata::record_factor
     replace: |-
-      !self.supports(Feature::TolerantRecords)
+      !self.has_rule(Rule::TolerantRecords)
     with: |-
       highest > 0

@@ -8,6 +8,6 @@ campaign: storm fuzz swarm
 edits:
   - item: read
     replace: |-
-      !request.skips_barrier
+      if request.skips_barrier
     with: |-
-      request.limit == 0
+      if request.limit > 0

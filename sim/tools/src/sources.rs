@@ -2,7 +2,7 @@
 //! Mutants, coverage and the lists of probes concern these files. A new package in `engine` or `cluster` is included by default.
 
 /// The folders that do not run on a node's `World`, or stand above the node.
-const EXCLUDED: [&str; 12] = [
+const EXCLUDED: [&str; 11] = [
     "engine/benches/",
     "engine/features/",
     "engine/fuzz/",
@@ -13,12 +13,15 @@ const EXCLUDED: [&str; 12] = [
     "cluster/schema/",
     "cluster/server/",
     "cluster/text/",
-    "cluster/protocol/src/network/",
     "cluster/client/src/tls/",
 ];
+
+/// The parts of those folders that belong to the database all the same.
+const INCLUDED: [&str; 2] = ["engine/world/src/real/", "cluster/server/src/archive/"];
 
 /// Whether `file`, a path from the root of the repository, is a source file of the database.
 pub fn is_database(file: &str) -> bool {
     let is_below = |folders: &[&str]| folders.iter().any(|folder| file.starts_with(folder));
-    is_below(&["engine/", "cluster/"]) && !is_below(&EXCLUDED) && file.contains("/src/") && file.ends_with(".rs")
+    let is_in_folder = is_below(&INCLUDED) || is_below(&["engine/", "cluster/"]) && !is_below(&EXCLUDED);
+    is_in_folder && file.contains("/src/") && file.ends_with(".rs")
 }

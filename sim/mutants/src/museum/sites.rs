@@ -26,7 +26,7 @@ const PACKAGES: &str = "engine/lsm/* cluster/node/* cluster/raft/* cluster/group
 const LEFT_OUT: &str = "*tests.rs */tests/* */fuzzing/* */explore* */record/search.rs */memtable/atomics.rs \
     */invariants* */shadow/* */group/src/sampling.rs */src/api/describe.rs */node/src/interceptor.rs \
     */lsm/src/blocking.rs */lsm/src/open.rs */lsm/src/inspect/* */node/src/config* */node/src/embedded.rs \
-    */model/src/items/*";
+    */model/src/items/* */protocol/src/network/*";
 
 /// Names that mark functions, statements and conditions that only serve the simulator or the log.
 const INSTRUMENTATION: &str = "probe_named invariant invariants observer shadow shadowed buggify linger \
