@@ -3,9 +3,7 @@
 //! This crate re-exports the library under its released paths. The code is in nested packages, each depending only on those below it:
 //!
 //! ```text
-//!   cli        stormglass-cli        the entry point of `stormglass`
-//!   bench      stormglass-bench      its commands that generate load
-//!   commands   stormglass-commands   its other commands
+//!   commands   stormglass            the program
 //!   server     stormglass-server     the HTTP API, the dashboard and Prometheus metrics
 //!   node       stormglass-node       the node; the simulator runs this package
 //!   client     stormglass-client     the client, with the packages of the protocol below it

@@ -77,7 +77,7 @@ impl Cluster {
     }
 
     async fn command(&mut self, command: Command) {
-        self.client(NodeId(1)).administer(Request::Change(command).into(), TIMEOUT).await.unwrap();
+        self.client(NodeId(1)).administer(Request::Change(command), TIMEOUT).await.unwrap();
     }
 
     /// Waits until every running node has a placement that is at rest and satisfies `holds`.

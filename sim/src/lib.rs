@@ -3,8 +3,7 @@
 //! This crate builds `storm`, and re-exports the library under its released paths. The code is in nested packages:
 //!
 //! ```text
-//!   program   stormglass-sim       the `main` of `storm`
-//!   cli       stormglass-sim-cli   its commands
+//!   cli       stormglass-sim       the program
 //!   tools     stormglass-tools     campaigns, crash states, model checking, the CAP and amplification reports, real nodes
 //!   runner    stormglass-runner    scenarios, their generator, and one run of the database with its checks
 //!   harness   stormglass-harness   faults

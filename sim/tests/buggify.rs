@@ -91,7 +91,7 @@ fn every_probe_is_listed_and_no_other() {
 
 /// The names that begin the lines of a block, which only one file of the database has.
 fn variants(opening: &str) -> Vec<String> {
-    let working = sources().iter().filter(|source| is_database(&source.path) && !source.path.contains("/compat/"));
+    let working = sources().iter().filter(|source| is_database(&source.path));
     let files: Vec<&str> =
         working.map(|source| source.text.as_str()).filter(|text| text.lines().any(|line| line == opening)).collect();
     let [text] = files[..] else { panic!("{} files have `{opening}`", files.len()) };

@@ -45,6 +45,10 @@ fn every_package_builds_with_the_features_of_the_whole_workspace() {
     for member in members.lines().filter_map(|line| line.split_once(' ')).map(|(name, _)| name) {
         // Without development dependencies, a selection has the fewest features.
         for (key, enabled) in features(&["--package", member, "--edges", "no-dev"]) {
+            // `cargo replay` leaves out TLS, and has a profile of its own. `.ci/run selections` checks our packages by building them.
+            if key.0.starts_with("stormglass-") {
+                continue;
+            }
             let section = if key.1 { "build-dependencies" } else { "dependencies" };
             // The dependencies of a package that macros and programs share may be printed for only one of them.
             let wanted = all.get(&key).unwrap_or_else(|| &all[&(key.0.clone(), !key.1)]);

@@ -42,6 +42,21 @@ async fn engine_names(db: Db, error: Error) -> bool {
     )
 }
 
+#[expect(dead_code, reason = "it only has to compile")]
+async fn the_example_of_tls(
+    address: &str,
+    token: &str,
+) -> Result<stormglass_client::Client, Box<dyn std::error::Error>> {
+    use cluster::config::TlsFiles;
+    use stormglass_client::Client;
+    use stormglass_server::security::{BearerToken, ClientSecurity};
+    use stormglass_server::tls::{Role, Tls};
+
+    let tls = Tls::load(&TlsFiles::in_directory("certs".as_ref()), Role::Client)?;
+    let security = ClientSecurity::new(tls, Some(BearerToken::parse(token)?));
+    Ok(Client::builder().security(security).connect(address).await?)
+}
+
 #[test]
 fn the_example_of_the_engine_reads_what_it_wrote() {
     let folder = tempfile::tempdir().unwrap();

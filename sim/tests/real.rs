@@ -71,7 +71,6 @@ fn documents_and_cells_have_real_clients() {
     let (folder, temporary) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     for target in ["documents", "cells"] {
         let text = SCENARIO.replace("workload: {", &format!("workload: {{ target: {target},"));
-        let text = text.replace("partitions: 16", "partitions: 16");
         // Cells have no single value to check for linearizability.
         let text = text.replace("linearizable: true, ", "");
         let facts = exits(&mut storm(&write(&folder, "real.yaml", text), temporary.path()), 0).json();

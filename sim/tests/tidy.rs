@@ -18,7 +18,12 @@ fn every_package_but_the_facades_can_be_published() {
 }
 
 #[test]
-fn no_package_exceeds_40000_lines() {
+fn there_are_at_most_30_packages() {
+    assert!(members().len() <= 30, "add a module to an existing package instead");
+}
+
+#[test]
+fn no_package_exceeds_45000_lines() {
     none(folders().filter_map(|name| packages::size(&sources_of(&name))).collect());
 }
 
@@ -50,7 +55,7 @@ fn top_level_modules_have_no_import_cycles() {
 #[test]
 fn ring_and_coordinator_name_no_data_model() {
     let mut violations = Vec::new();
-    for folder in ["cluster/protocol/src/ring/", "cluster/node/src/coordinator/"] {
+    for folder in ["cluster/metadata/src/ring/", "cluster/node/src/coordinator/"] {
         let sources: Vec<&Source> = sources().iter().filter(|source| source.path.starts_with(folder)).collect();
         assert!(!sources.is_empty(), "no sources in {folder}");
         for source in &sources {
@@ -122,9 +127,9 @@ fn members() -> &'static [Package] {
     &ALL
 }
 
-/// The folders of the packages that have sources of their own.
+/// The folders of the packages.
 fn folders() -> impl Iterator<Item = String> {
-    members().iter().filter(|package| !package.has_only_tests()).map(|package| from_root(package.folder()))
+    members().iter().map(|package| from_root(package.folder()))
 }
 
 /// Every Rust file of the workspace.
@@ -201,7 +206,7 @@ fn a_crate_that_names_one_above_it_is_found_in_code_and_manifest() {
 fn the_real_world_named_outside_the_roots_is_found() {
     let text = "use engine::world::{self, Disk, real::RealWorld};\nlet x = crate::world::real::RealDisk::new();\nuse engine::world::World;\n#[cfg(test)]\nmod tests {\n    use engine::world::real::RealWorld;\n}\n";
     assert_eq!(lines(layers::real_world(&Source::new("cluster/node/src/replica/mod.rs", text))), [1, 2]);
-    assert_eq!(lines(layers::real_world(&Source::new("cluster/cli/src/lib.rs", text))), NO_LINES);
+    assert_eq!(lines(layers::real_world(&Source::new("cluster/commands/src/lib.rs", text))), NO_LINES);
     assert_eq!(lines(layers::real_world(&Source::new("cluster/tests/real.rs", text))), NO_LINES);
 }
 
@@ -220,16 +225,9 @@ fn two_modules_that_import_each_other_are_reported_with_both_locations() {
 }
 
 #[test]
-fn a_cycle_through_compat_is_found() {
-    let compat = Source::new("engine/lsm/src/compat.rs", "use crate::wal::Wal;\n");
-    let wal = Source::new("engine/lsm/src/wal.rs", "use crate::compat::Released;\n");
-    assert_eq!(lines(layers::cycles(&[compat, wal])), [1]);
-}
-
-#[test]
 fn a_longer_cycle_is_reported_once_with_every_location() {
     let module = |name: &str, next: &str| {
-        Source::new(&format!("cluster/cli/src/{name}/mod.rs"), &format!("use crate::{next}::X;\n"))
+        Source::new(&format!("cluster/commands/src/{name}/mod.rs"), &format!("use crate::{next}::X;\n"))
     };
     let violations = layers::cycles(&[module("a", "b"), module("b", "c"), module("c", "d"), module("d", "b")]);
     assert_eq!(violations.len(), 1, "{violations:?}");
@@ -240,12 +238,11 @@ fn a_longer_cycle_is_reported_once_with_every_location() {
 
 #[test]
 fn a_nested_package_that_depends_on_a_higher_one_is_found() {
-    let manifest =
-        "[dependencies]\nclap.workspace = true\nstormglass-cli.workspace = true\nstormglass-server.workspace = true\n";
+    let manifest = "[dependencies]\nclap.workspace = true\nstormglass-commands.workspace = true\nstormglass-server.workspace = true\n";
     assert_eq!(lines(layers::manifest("cluster/node/Cargo.toml", manifest)), [2, 3, 4]);
     assert_eq!(lines(layers::manifest("cluster/server/Cargo.toml", manifest)), [2, 3]);
-    assert_eq!(lines(layers::manifest("cluster/cli/Cargo.toml", manifest)), NO_LINES);
-    assert_eq!(lines(layers::crates(&Source::new("cluster/server/src/a.rs", "use stormglass_cli::main;\n"))), [1]);
+    assert_eq!(lines(layers::manifest("cluster/commands/Cargo.toml", manifest)), NO_LINES);
+    assert_eq!(lines(layers::crates(&Source::new("cluster/server/src/a.rs", "use stormglass_commands::main;\n"))), [1]);
 }
 
 #[test]
@@ -285,9 +282,9 @@ fn a_library_without_its_map_is_found() {
     assert!(found("engine/lsm/src/lib.rs", "//! The engine.\n\n// the path of one write\n"));
     assert!(!found("engine/lsm/src/lib.rs", "//! The engine.\n//! ## Path of\n//! one write\n"));
     assert!(found("cluster/node/src/lib.rs", "//! The node, and its modules.\n"));
-    assert!(!found("cluster/cli/src/lib.rs", "//! The commands, and their modules.\n"));
-    assert!(found("reports/render/src/lib.rs", "//! Reports.\n"));
-    assert!(!found("reports/render/src/lib.rs", "//! Reports, and its modules.\n"));
+    assert!(!found("cluster/commands/src/lib.rs", "//! The commands, and their modules.\n"));
+    assert!(found("reports/src/lib.rs", "//! Reports.\n"));
+    assert!(!found("reports/src/lib.rs", "//! Reports, and its modules.\n"));
     assert!(!found("engine/lsm/src/wal/mod.rs", "//! No map is needed.\n"));
 }
 

@@ -10,7 +10,7 @@
 //!   table        a table's description and keys          capacity   consumed capacity units
 //! ```
 //!
-//! Values, expressions and errors are in `stormglass-items`, because the proposer of an item evaluates them too.
+//! Values, expressions and errors are in `stormglass_model::items`, because the proposer of an item evaluates them too.
 
 mod capacity;
 mod endpoint;

@@ -43,6 +43,7 @@ use engine::{Durability, Options};
 use stormglass_group::is_wildcard;
 
 pub use self::compaction::{parse_compaction, parse_strategy, strategy_text};
+pub(crate) use self::memory::REQUEST_MEMORY_MAX;
 pub use self::raw::VARIABLE_PREFIX;
 use self::raw::{RawConfig, Size, with_nearest_key};
 pub use self::security::SecurityConfig;

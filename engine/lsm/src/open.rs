@@ -22,7 +22,7 @@ use crate::world::real::{self, RealWorld};
 /// ```
 /// # let folder = tempfile::tempdir()?;
 /// # let directory = folder.path().join("data");
-/// let db: crate::Database = stormglass_engine::open(&directory)?;
+/// let db: stormglass_engine::Database = stormglass_engine::open(&directory)?;
 /// let writer = db.clone();
 /// std::thread::spawn(move || writer.put("storm", "glass")).join().expect("the thread does not panic")?;
 /// db.close()?;

@@ -28,7 +28,7 @@ pub mod network;
 pub mod observer;
 mod outcome;
 pub mod quantity;
-#[cfg(any(feature = "real", test))]
+#[cfg(feature = "real")]
 pub mod real;
 pub mod rng;
 pub mod send_queue;

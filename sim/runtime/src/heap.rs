@@ -41,7 +41,7 @@ struct Heap {
 ///
 /// ```
 /// #[global_allocator]
-/// static ALLOCATOR: crate::CountingAllocator<std::alloc::System> = stormglass_runtime::CountingAllocator::new(std::alloc::System);
+/// static ALLOCATOR: stormglass_runtime::CountingAllocator<std::alloc::System> = stormglass_runtime::CountingAllocator::new(std::alloc::System);
 /// # fn main() {}
 /// ```
 #[derive(Debug)]

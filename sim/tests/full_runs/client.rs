@@ -63,7 +63,7 @@ async fn run(simulator: Simulator) {
     let keyspace = Keyspace { replication: 3, conflict: Conflict::Linearizable, ..Keyspace::default() };
     let create = Request::Change(Command::CreateKeyspace { name: "counters".into(), keyspace });
     let mut operator = Requester::new(simulator.client(ClientId(1), None), NodeId(1));
-    operator.administer(create.into(), Duration::from_secs(5)).await.expect("the nodes are healthy");
+    operator.administer(create, Duration::from_secs(5)).await.expect("the nodes are healthy");
 
     let world = simulator.client(ClientId(2), None);
     let client = Client::builder().timeout(Duration::from_secs(2)).in_world(world.clone(), NodeId(1), &[]);

@@ -19,10 +19,14 @@ cluster: { nodes: 1 }
 workload: { duration: 2s, keys: { count: 100 } }
 faults: [{ at: 1s, wipe: { node: n1, down: 10ms } }]";
 
-/// The settings of a link are no fault, so this one never heals.
-const DEAD_LINK: &str = "
-network: { links: [{ from: [n1, n2], to: [n3], loss: 100% }] }
-workload: { duration: 5s, keys: { count: 2 } }";
+/// The settings of a link are no fault, so these never heal. Over a dead link the cluster would not even bootstrap.
+const LOSSY_LINK: &str = "
+network: { links: [{ from: [n1, n2], to: [n3], loss: 95% }] }
+workload: { duration: 5s, keys: { count: 8 } }";
+
+const SLOW_LINK: &str = "
+network: { links: [{ from: [n1, n2], to: [n3], latency: 4s }] }
+workload: { duration: 5s, keys: { count: 8 } }";
 
 const ISOLATION: &str = "
 workload: { duration: 4s }
@@ -55,14 +59,14 @@ const VIOLATIONS: [(&str, &str, &str); 18] = [
     ("monotonic_writes", "0", ROLLBACK),
     ("writes_follow_reads", "0", ROLLBACK),
     ("linearizable", "true", ROLLBACK),
-    ("converged", "true", DEAD_LINK),
+    ("converged", "true", LOSSY_LINK),
     ("availability", "'>= 99%'", ISOLATION),
     ("latency", "{ kind: read, percentile: p99, is: '<= 100ms' }", PAUSE),
     ("writes_held_back", "'<= 10%'", SLOW_DISK),
     ("memory", "'<= 400KiB'", SLOW_DISK),
-    ("unhealed", "0", DEAD_LINK),
+    ("unhealed", "0", LOSSY_LINK),
     ("missing_rows", "0", FORGETFUL_REPLICA),
-    ("recovers_within", "1s", DEAD_LINK),
+    ("recovers_within", "1s", SLOW_LINK),
 ];
 
 #[test]

@@ -24,7 +24,7 @@ async fn stored_after_a_minute(node: &Node, clock: &impl Clock, conflict: Confli
         Command::CreateKeyspaceOfKind { name: name.clone(), keyspace, kind: Kind::Document },
         Command::CreateIndex { keyspace: name.clone(), name: "a".to_string(), on },
     ] {
-        client.administer(Request::Change(command).into(), TIMEOUT).await.expect("the node is healthy");
+        client.administer(Request::Change(command), TIMEOUT).await.expect("the node is healthy");
     }
     let ttls = [("expired", Some(1)), ("living", Some(600)), ("permanent", None)];
     for (key, seconds) in ttls {

@@ -7,12 +7,8 @@ use sim::run::Run;
 use super::row;
 
 fn run_of(lines: &str) -> Run {
-    run_in("{ nodes: 5, memtable_bytes: 4096 }", lines)
-}
-
-fn run_in(cluster: &str, lines: &str) -> Run {
     let text = format!(
-        "name: x\nabout: y\ncluster: {cluster}\n\
+        "name: x\nabout: y\ncluster: {{ nodes: 5, memtable_bytes: 4096 }}\n\
          workload: {{ duration: 4s, rate: 200/s, value_bytes: 100..300 }}\nexpect: {{ converged: true }}\n\
          at_least: {{ read: 10, write: 10 }}\n{lines}"
     );
@@ -36,9 +32,7 @@ fn every_fault_has_hits_and_changes_the_trace() {
     });
     let variants = VARIANTS.iter().map(|variant| format!("for: 1s, {variant}"));
     for fault in examples.chain(variants) {
-        let metadata = fault.contains("metadata: ");
-        let cluster = format!("{{ nodes: 5, memtable_bytes: 4096, metadata: {metadata} }}");
-        let run = run_in(&cluster, &format!("faults: [{{ at: 1s, {fault} }}]\n"));
+        let run = run_of(&format!("faults: [{{ at: 1s, {fault} }}]\n"));
         let met: Vec<u64> = run.facts.faults.iter().map(|fault| fault.met).collect();
         assert!(met.len() == 1 && met[0] > 0, "{fault}: hits {met:?}; see its injection in sim/harness/src/inject/");
         assert_ne!(run.trace, calm, "{fault} had no effect; see its injection in sim/harness/src/inject/");

@@ -130,8 +130,7 @@ fn an_undone_delete_of_a_set_is_lost_even_if_it_is_repeated() {
 
 #[test]
 fn a_write_that_a_node_with_a_corrupt_disk_may_still_serve_is_in_doubt() {
-    let lines =
-        "cluster: { nodes: 1 }\nworkload: { duration: 2s }\nfaults: [{ at: 1s, bit_rot: { node: n1, file: current } }]";
+    let lines = "cluster: { nodes: 1 }\nworkload: { duration: 2s }\nfaults: [{ at: 1s, bit_rot: { node: n1, file: current, bytes: 8 } }]";
     let facts = scenario(&format!("{lines}\n{EXPECT}")).run(1).facts;
     assert_eq!(row(&facts, "lost_writes").held, Held::Undecided);
 }

@@ -45,7 +45,7 @@ pub(crate) fn map(source: &Source) -> Option<Violation> {
         "engine/lsm" | "cluster/node" | "sim/runner" => "path of one write",
         // These crates only re-export.
         "cluster" | "sim" => "packages",
-        "engine" | "reports" | "scenarios" => "released",
+        "engine" => "released",
         _ => "modules",
     };
     let header: Vec<&str> = header_lines(&source.text).map(|line| line.trim_start_matches("//!").trim()).collect();

@@ -20,45 +20,32 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("engine/features", &["stormglass_features"]),
     ("engine/world", &["stormglass_world"]),
     ("cluster/text", &["stormglass_text"]),
-    ("reports/render", &["stormglass_reports", "reports"]),
-    ("reports", &[]),
+    ("reports", &["stormglass_reports", "reports"]),
     ("scenarios/library", &["stormglass_scenarios"]),
-    ("scenarios", &[]),
     ("sim/runtime", &["stormglass_runtime"]),
     ("sim/check", &["stormglass_check"]),
     ("sim/syscalls", &["stormglass_syscalls"]),
     ("sim/harness", &["stormglass_harness"]),
-    ("engine/real", &["stormglass_real_world"]),
     ("cluster/model", &["stormglass_model"]),
     ("cluster/raft", &["stormglass_raft"]),
-    ("cluster/protocol", &["stormglass_protocol"]),
-    ("cluster/items", &["stormglass_items"]),
     ("cluster/metadata", &["stormglass_metadata"]),
-    ("cluster/api", &["stormglass_api"]),
-    ("cluster/register", &["stormglass_register"]),
-    ("cluster/network", &["stormglass_network"]),
+    ("cluster/protocol", &["stormglass_protocol"]),
     ("cluster/client", &["stormglass_client"]),
     ("cluster/schema", &["stormglass_schema", "jsonschema"]),
     ("engine/lsm", &["stormglass_engine", "engine"]),
     ("engine", &[]),
     ("cluster/group", &["stormglass_group"]),
     ("cluster/node", &["stormglass_node", "cluster"]),
-    ("cluster/archive", &["stormglass_archive"]),
     ("cluster/dynamodb", &["stormglass_dynamodb"]),
     ("cluster/server", &["stormglass_server"]),
-    ("cluster/help", &["stormglass_help"]),
     ("cluster/commands", &["stormglass_commands"]),
-    ("cluster/bench", &["stormglass_bench"]),
-    ("cluster/cli", &["stormglass_cli"]),
-    ("cluster/program", &[]),
     ("cluster", &[]),
     ("sim/runner", &["stormglass_runner"]),
-    ("sim/replay", &[]),
     ("sim/dynamodb", &["stormglass_sim_dynamodb"]),
     ("sim/tools", &["stormglass_tools"]),
     ("sim/planning", &["stormglass_planning"]),
     ("sim/cli", &["stormglass_sim_cli"]),
-    ("sim/program", &[]),
+    ("sim/mutants", &[]),
     ("sim", &["sim"]),
 ];
 
@@ -72,7 +59,10 @@ fn is_forbidden(package: &str, name: &str) -> bool {
     let Some((owner, _)) = LAYERS.iter().find(|(_, names)| names.contains(&name)) else {
         return match name {
             "madsim" => !package.starts_with("sim"),
-            "clap" => package.starts_with("cluster") && layer(package) < layer("cluster/help"),
+            "clap" => {
+                package.starts_with("cluster")
+                    && (layer("cluster/model")..layer("cluster/commands")).contains(&layer(package))
+            }
             _ => false,
         };
     };
@@ -133,15 +123,14 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
     let roots = [
         "engine/lsm/src/world.rs",
         "engine/lsm/src/open.rs",
-        "cluster/network/",
+        "cluster/protocol/src/network/",
         "cluster/node/src/world.rs",
         "cluster/client/src/seeds.rs",
         "cluster/client/src/builder.rs",
         "cluster/client/src/lib.rs",
+        "cluster/client/src/tls/",
         "cluster/server/",
         "cluster/commands/",
-        "cluster/bench/",
-        "cluster/cli/",
         "sim/cli/src/syscalls.rs",
         "sim/cli/src/amplify.rs",
         "sim/tools/src/real/",
@@ -153,8 +142,9 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
     }
     let named = paths(&source.production_lines()).into_iter().filter(|(_, path)| {
         let segments: Vec<&str> = path.split("::").map(str::trim).collect();
-        matches!(segments[0], "stormglass_real_world" | "stormglass_network")
-            || segments.windows(2).any(|pair| pair == ["world", "real"])
+        segments
+            .windows(2)
+            .any(|pair| matches!(pair, ["world" | "stormglass_world", "real"] | ["stormglass_protocol", "network"]))
     });
     let remedy = "only a program may use `world::real`; make this code generic over `World`, or over the part of it that it needs";
     named.map(|(line, _)| Violation::new(&source.path, line, remedy)).collect()
@@ -171,7 +161,9 @@ pub(crate) fn cycles(sources: &[Source]) -> Vec<Violation> {
         for (line, path) in paths(&source.production_lines()) {
             let Some(name) = name_at_root(&module, &path) else { continue };
             let imported = reexports.get(&name).cloned().unwrap_or(name);
-            if imported != top {
+            // The node's context holds the coordinator, whose protocols take the context as an argument.
+            let is_owner = source.package() == "cluster/node" && top == "context" && imported == "coordinator";
+            if imported != top && !is_owner {
                 imports.entry((top.clone(), imported)).or_insert_with(|| (source.path.clone(), line));
             }
         }

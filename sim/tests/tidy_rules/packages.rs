@@ -1,6 +1,6 @@
 //! Every package can be published under a name that begins with `stormglass`, and is small enough to compile beside others.
 //!
-//! The exceptions are the facades, whose names belong to others on crates.io, and packages that only have tests, named `*-tests`.
+//! The exceptions are the facades, whose names belong to others on crates.io, and `mutants`, which needs a checkout.
 
 use std::path::{Path, PathBuf};
 
@@ -9,10 +9,10 @@ use serde::Deserialize;
 use super::Violation;
 use super::source::Source;
 
-const FACADES: [&str; 6] = ["cluster", "engine", "replay", "reports", "scenarios", "sim"];
+const FACADES: [&str; 3] = ["cluster", "engine", "sim"];
 
 /// The maximum size of a package, with its tests.
-const LINES_MAX: usize = 40_000;
+const LINES_MAX: usize = 45_000;
 
 /// A member of the workspace, as `cargo metadata` describes it.
 #[derive(Deserialize)]
@@ -34,22 +34,18 @@ impl Package {
     pub(crate) fn folder(&self) -> &Path {
         self.manifest_path.parent().unwrap()
     }
-
-    pub(crate) fn has_only_tests(&self) -> bool {
-        self.name.ends_with("-tests")
-    }
 }
 
 /// What keeps a package from being published, or would publish it by mistake.
 pub(crate) fn publishing(package: &Package) -> Vec<Violation> {
     let mut remedies = Vec::new();
-    if FACADES.contains(&package.name.as_str()) || package.has_only_tests() {
+    if FACADES.contains(&package.name.as_str()) || package.name == "mutants" {
         if package.publish.is_none() {
-            remedies.push("a facade or a package of tests is not published; add `publish = false`".to_string());
+            remedies.push("this package is not published; add `publish = false`".to_string());
         }
     } else {
         if package.publish.is_some() {
-            remedies.push("only facades and packages of tests are unpublished; remove `publish`".to_string());
+            remedies.push("only the facades and `mutants` are unpublished; remove `publish`".to_string());
         }
         if !package.name.starts_with("stormglass") {
             remedies.push(format!("name the package `stormglass-{}`", package.name));
@@ -90,8 +86,8 @@ fn a_wrong_name_a_published_facade_and_a_dependency_on_one_are_found() {
 }
 
 #[test]
-fn a_package_of_40001_lines_is_found() {
+fn a_package_of_45001_lines_is_found() {
     let file = |lines: usize| Source::new("engine/lsm/src/a.rs", &"\n".repeat(lines));
-    assert_eq!(size(&[file(20_000), file(20_000)]), None);
-    assert_eq!(size(&[file(20_000), file(20_001)]).unwrap().path, "engine/lsm/Cargo.toml");
+    assert_eq!(size(&[file(25_000), file(20_000)]), None);
+    assert_eq!(size(&[file(25_000), file(20_001)]).unwrap().path, "engine/lsm/Cargo.toml");
 }

@@ -28,7 +28,7 @@ impl Process {
 
     pub(crate) fn current() -> io::Result<Arc<Self>> {
         let outside =
-            "simulated sockets and files work only in tokio tasks of a system with `crate::EXECUTOR`";
+            "simulated sockets and files work only in tokio tasks of a system with `stormglass_tokio::EXECUTOR`";
         CURRENT.with_borrow(Clone::clone).ok_or_else(|| io::Error::other(outside))
     }
 

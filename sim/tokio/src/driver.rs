@@ -55,14 +55,14 @@ fn start(simulator: &Simulator, world: &NodeWorld) -> Spawner {
 }
 
 const NO_THREADS: &str = "tokio's `spawn_blocking` is not simulated, nor are `tokio::fs`, name lookups and tokio's standard streams, \
-    which use it; import `task`, `fs` and `net` from `crate`";
+    which use it; import `task`, `fs` and `net` from `stormglass_tokio`";
 
 /// The first entry that matches the panic's location or message counts.
 fn explain_panic(message: &str) -> Option<&'static str> {
     const ADVICE: [(&str, &str); 4] = [
         ("/src/signal/", "`tokio::signal` and `tokio::process` are not simulated; use `System::stop` for a shutdown"),
-        ("IO is disabled", "`tokio::net` and `tokio::process` are not simulated; import `net` from `crate`"),
-        ("`block_in_place`", "`block_in_place` is not simulated; import `task` from `crate`"),
+        ("IO is disabled", "`tokio::net` and `tokio::process` are not simulated; import `net` from `stormglass_tokio`"),
+        ("`block_in_place`", "`block_in_place` is not simulated; import `task` from `stormglass_tokio`"),
         (
             "within a runtime",
             "a second runtime, `block_on` and calls like `blocking_lock` need a thread, which is not simulated; await the future",

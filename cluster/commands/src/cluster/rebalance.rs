@@ -85,8 +85,8 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
         let add = match before[old].address == *listens {
             true => Command::AddReplacement { node: *new, of: *old },
             // The zone of a host is not the new node's, which gets that of its own.
-            false if !stormglass_node::ring::is_zone_name(&before[old].zone) => added(*new, listens, "").into(),
-            false => added(*new, listens, &before[old].zone).into(),
+            false if !stormglass_node::ring::is_zone_name(&before[old].zone) => added(*new, listens, ""),
+            false => added(*new, listens, &before[old].zone),
         };
         client.admin().timeout(asked.timeout).metadata(Request::Change(add)).await?;
         say(&format!("added {new}; waiting for it to join"));

@@ -13,9 +13,11 @@ use std::time::Duration;
 use serde_json::Value;
 use stormglass_metadata::ring::Token;
 use stormglass_metadata::{Answer, Command, Founding, Member, Request};
+use stormglass_model::outcome::Error;
+use stormglass_world::any::BoxFuture;
 use stormglass_world::{AnyClusterWorld, Clock, NodeId, World};
 
-use crate::{Group, is_wildcard};
+use crate::listened::is_wildcard;
 
 /// The name prefix of member documents.
 const MEMBER: &str = "member/";
@@ -39,14 +41,18 @@ pub fn founding(nodes: &[NodeId], replication: usize, partitions: u32) -> Foundi
 }
 
 /// Reports this node's configured addresses for the members that have none in the metadata, until all have one.
-pub async fn report_addresses(world: AnyClusterWorld, group: Group, configured: BTreeMap<NodeId, String>) {
-    let own = group.view().status.node;
+/// `execute` runs a request in the metadata group, with the ids of a client and its request, and a timeout.
+pub async fn report_addresses<'a>(
+    world: AnyClusterWorld,
+    own: NodeId,
+    configured: BTreeMap<NodeId, String>,
+    execute: impl Fn(Request, (u64, u64), Duration) -> BoxFuture<'a, Result<Answer, Error>>,
+) {
     let client = world.rng("addresses").next_u64();
     let mut number = 0;
-    group.knows_epoch(1).await;
     loop {
         let read = Request::Read { prefix: MEMBER.to_string(), after: String::new(), stale: true };
-        let members = match group.execute(read, (client, 0), RETRY).await {
+        let members = match execute(read, (client, 0), RETRY).await {
             Ok(Answer::Documents { documents, .. }) => documents,
             _ => BTreeMap::new(),
         };
@@ -58,7 +64,7 @@ pub async fn report_addresses(world: AnyClusterWorld, group: Group, configured: 
             number += 1;
             let command = Command::MoveNode { node, address: configured[&node].clone(), instead_of: String::new() };
             // Another node may have reported it first. Other failures are retried.
-            let _ = group.execute(Request::Change(command), (client, number), RETRY).await;
+            let _ = execute(Request::Change(command), (client, number), RETRY).await;
         }
         world.clock().sleep_until(world.clock().now() + RETRY).await;
     }

@@ -13,7 +13,7 @@
 //! | log entries, and results as text | `metadata`: `entry.rs`, `rules.rs`, `stored_text.rs` | all; the simulated disks |
 //! | a migration without a tag | `node`: `kinds/documents/versions.rs` | 161a69c; the simulated disks |
 //! | index entries without summaries | `model`: `documents/summary.rs` | 161a69c |
-//! | a causal context without a fingerprint | `model`: `versioning/siblings` | its unit tests |
+//! | a causal context without a fingerprint | `model`: `versioning/context.rs` | its unit tests |
 //! | changes in the head of a feed | `node`: `feed/mod.rs` | ccebf750; the simulated disks |
 //! | a stream without a span | `dynamodb`: `table/stream.rs` | ccebf750 |
 //! | a backup without a manifest or metadata | `node`: `backup/store.rs`, `restore/source.rs` | e59ae59, 161a69c |

@@ -5,7 +5,9 @@
 //! ```
 
 use super::ServeConfig;
-use crate::flow::REQUEST_MEMORY_MAX;
+
+/// The memory for requests in a node without a memory limit.
+pub(crate) const REQUEST_MEMORY_MAX: usize = 512 << 20;
 
 /// What no budget counts: the program, stacks, connections and the metadata.
 const BASE_BYTES: usize = 80 << 20;

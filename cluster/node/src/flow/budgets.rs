@@ -4,13 +4,11 @@
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
+use crate::config::REQUEST_MEMORY_MAX;
 use stormglass_world::Limit;
 use tokio::sync::Mutex;
 
 use super::Slots;
-
-/// The memory for requests in a node without a memory limit.
-pub(crate) const REQUEST_MEMORY_MAX: usize = 512 << 20;
 
 const REQUESTS_MAX: usize = 16_384;
 const BATCHES_MAX: usize = 256;

@@ -30,7 +30,7 @@ mod working;
 use std::sync::{Arc, Mutex};
 
 pub(crate) use self::backlog::Backlogs;
-pub(crate) use self::budgets::{Budgets, REQUEST_MEMORY_MAX, ReadBudget};
+pub(crate) use self::budgets::{Budgets, ReadBudget};
 pub(crate) use self::counters::Counters;
 pub(crate) use self::gate::{Gate, Work};
 pub(crate) use self::node_admission::{Admission, Class};

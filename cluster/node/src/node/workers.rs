@@ -1,10 +1,13 @@
 //! Spawns the background workers of a node.
 //! Their order is part of every simulated trace.
 
+use std::sync::Arc;
+
 use stormglass_group::upgrade::fixed_ring;
 use stormglass_world::{Tasks, World};
 
 use super::Parts;
+use crate::context::NodeContext;
 use crate::feed::{FeedLimits, Publisher};
 use crate::hints::{HintReplay, HintWriter};
 use crate::kinds::documents::{Backfill, IndexBuilder};
@@ -36,8 +39,7 @@ impl Parts {
         spawn(node, DiskCheck::new(context(), group.clone(), self.is_file_copy));
         spawn(node, MarkExchange::new(context(), group.clone()));
         spawn(node, MarkWriter { context: context() });
-        let reporting = fixed_ring::report_addresses(node.world.clone(), group.clone(), node.config.nodes.clone());
-        drop(node.world.tasks().spawn("addresses", reporting));
+        drop(node.world.tasks().spawn("addresses", report_addresses(context())));
         spawn(node, Streaming::new(context(), group.clone(), streaming.clone()));
         spawn(node, CellReclaimer { context: context(), repairs: repairs.clone() });
         if self.context.access.security.get().is_some() {
@@ -52,4 +54,11 @@ impl Parts {
         spawn(node, HintWriter { context: context(), hints: hints.clone() });
         spawn(node, HintReplay { context: context(), hints: hints.clone() });
     }
+}
+
+async fn report_addresses(context: Arc<NodeContext>) {
+    let NodeContext { world, config, group, .. } = &*context;
+    group.knows_epoch(1).await;
+    let execute = |request, number, timeout| group.execute(request, number, timeout);
+    fixed_ring::report_addresses(world.clone(), config.node, config.nodes.clone(), execute).await;
 }

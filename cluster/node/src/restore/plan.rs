@@ -345,7 +345,7 @@ impl Plan {
                 (Kind::Kv, None) => Command::CreateKeyspace { name, keyspace },
                 (kind, None) => Command::CreateKeyspaceOfKind { name, keyspace, kind },
             };
-            return Some(create.into());
+            return Some(create);
         };
         let keyspace = self.name.clone();
         let exists = |name: &String| current.indexes.iter().any(|(other, _)| other == name);

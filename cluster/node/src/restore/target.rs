@@ -242,7 +242,7 @@ impl<'a> Target<'a> {
     async fn request(&mut self, request: &Request) -> Result<Answer, Error> {
         let began = self.retry.clock.now();
         loop {
-            match self.clients[0].administer(request.clone().into(), self.retry.timeout).await {
+            match self.clients[0].administer(request.clone(), self.retry.timeout).await {
                 Err(failure) => self.retry.back_off(began, failure).await?,
                 answer => return answer,
             }

@@ -61,7 +61,6 @@ use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
 /// A request as it arrives.
-#[expect(clippy::large_enum_variant, reason = "a box would cost every request an allocation")]
 pub(crate) enum Incoming {
     /// From this process, with its timeout in microseconds.
     Decoded(Request, u64),

@@ -95,7 +95,7 @@ async fn give_way(node: &Node, is_copying: &AtomicBool) -> Result<(), Error> {
 
 async fn reach(connect: &Connect, cluster: u64, node: NodeId, address: String) -> Result<Requester, String> {
     let mut client = Requester::new(connect(node, address).await?, node);
-    match client.administer(Request::Status.into(), TIMEOUT).await.map_err(|failure| failure.message)? {
+    match client.administer(Request::Status, TIMEOUT).await.map_err(|failure| failure.message)? {
         Answer::Status(status) if (status.cluster, status.node) == (cluster, node) => Ok(client),
         _ => Err("the node at its address is not that member".to_string()),
     }

@@ -178,7 +178,7 @@ async fn alter(served: Shared, input: Input) -> Reply {
     let mut entry = 0;
     for step in admin.plan_alter(name, &options).await? {
         let (command, replication) = match step {
-            AlterStep::Commit(command) => ((*command).into(), None),
+            AlterStep::Commit(command) => ((*command), None),
             AlterStep::Replicate(replication) => {
                 (Command::SetReplication { keyspace: name.clone(), replication }, Some(replication))
             }

@@ -8,7 +8,7 @@
 //!   n2 > n1 pre-voted t1 yes => n1: candidate t1, stores vote n1      and its effect on the receiver
 //! ```
 //!
-//! `REWRITE=1 cargo test -p sim-unit-tests --test runner script` regenerates the expected output; review the diff. The
+//! `REWRITE=1 cargo test -p sim --test runner script` regenerates the expected output; review the diff. The
 //! properties in `invariants` are checked after every line.
 
 use std::collections::{BTreeMap, BTreeSet};

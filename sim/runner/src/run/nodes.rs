@@ -258,7 +258,7 @@ impl Cluster {
     /// Sends a request to the metadata group through a serving node; `None` if there is none or it does not respond.
     pub(super) async fn operate(&self, request: Request, patience: Duration) -> Option<Result<Answer, Error>> {
         self.operator_node()?;
-        let asked = async { self.submit(request.clone().into(), self.next_operator(), patience).await };
+        let asked = async { self.submit(request.clone(), self.next_operator(), patience).await };
         self.ledger.operate(self, &request, asked).await
     }
 

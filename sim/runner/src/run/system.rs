@@ -85,7 +85,7 @@ impl<const TARGET: usize> Keys<TARGET> {
         }
         let workload = workloads::of(&self.plan);
         for command in workload.create_keyspace(&self.plan).into_iter().chain(workload.first_commands()) {
-            match client.administer(MetadataRequest::Change(command).into(), timeout).await {
+            match client.administer(MetadataRequest::Change(command), timeout).await {
                 Err(failure) if failure.code != ErrorCode::AlreadyExists => {
                     return Err(Error::not_applied(failure.to_reason()));
                 }

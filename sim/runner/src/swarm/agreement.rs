@@ -161,6 +161,7 @@ pub(super) fn make_room_for_silent_damage(plan: &mut Scenario) {
     if plan.workload.target == WorkloadKind::Rows && has_silent_damage(plan) {
         plan.keyspaces.clear();
         plan.models.clear();
+        plan.faults.retain(|fault| !matches!(fault.action, Fault::Metadata(_)));
         plan.operator.access = false;
         plan.operator.skips_chores = plan.cluster.buggify;
     }

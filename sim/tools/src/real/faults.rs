@@ -249,7 +249,7 @@ impl Injector {
         while self.clock.now_micros() < end {
             let Some(leader) = self.leader(end).await else { return false };
             if let Ok(Answer::Documents { mut documents, .. }) =
-                self.nodes.operator(leader).administer(read.clone().into(), ANSWER).await
+                self.nodes.operator(leader).administer(read.clone(), ANSWER).await
                 && let Some(Ok(places)) = documents.remove("placement").map(serde_json::from_value::<Places>)
             {
                 let Places { epoch: after_epoch, nodes, replication, .. } = places;

@@ -121,7 +121,7 @@ impl Nodes {
 
     /// A node's view of the metadata group.
     pub(super) async fn status(&self, node: NodeId) -> Option<GroupStatus> {
-        match self.operator(node).administer(Request::Status.into(), ANSWER).await {
+        match self.operator(node).administer(Request::Status, ANSWER).await {
             Ok(Answer::Status(status)) => Some(*status),
             _ => None,
         }
@@ -142,7 +142,7 @@ impl Nodes {
     pub(super) async fn operate(&self, request: &Request, deadline: Instant) -> bool {
         loop {
             for node in self.all().filter(|node| self.is_running(*node)) {
-                match self.operator(node).administer(request.clone().into(), ANSWER).await {
+                match self.operator(node).administer(request.clone(), ANSWER).await {
                     Ok(_) => return true,
                     Err(failure)
                         if !failure.is_unknown() && failure.kind == cluster::coordinator::FailureKind::Refused =>
@@ -184,7 +184,7 @@ impl Nodes {
             partitions: plan.cluster.partition_count,
         };
         for node in self.all() {
-            let founded = self.operator(node).administer(Request::Bootstrap(founding.clone()).into(), ANSWER).await;
+            let founded = self.operator(node).administer(Request::Bootstrap(founding.clone()), ANSWER).await;
             founded.map_err(|failure| {
                 Failure::Environment(format!("{node} did not bootstrap a cluster: {}", failure.message))
             })?;

@@ -242,7 +242,7 @@ impl Keeper {
         while !machines.values().all(is_ready) && self.simulator.now_micros() < deadline {
             for (node, _) in machines.iter().filter(|(_, machine)| machine.asks_to_accept_loss()) {
                 let client = self.clients.get_mut(node).expect("there is a client for each node");
-                drop(client.administer(Request::Change(Command::AcceptLoss { node: *node }).into(), TIMEOUT).await);
+                drop(client.administer(Request::Change(Command::AcceptLoss { node: *node }), TIMEOUT).await);
             }
             self.simulator.sleep_micros(10 * LOOK_MICROS).await;
         }

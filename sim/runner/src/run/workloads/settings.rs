@@ -72,13 +72,13 @@ async fn perform(client: &mut Requester, order: &Order, timeout: Duration, compr
     let value = order.value.map(|(number, length)| stored_value(number, length, compressible));
     let value = value.map(|value| String::from_utf8_lossy(&value).into_owned());
     let request = Request::Change(Command::Set { name, value, expected: None });
-    client.administer(request.into(), timeout).await.map_or_else(outcome, |_| Outcome::acknowledged())
+    client.administer(request, timeout).await.map_or_else(outcome, |_| Outcome::acknowledged())
 }
 
 /// Returns the name of a setting's value. A `stale` read takes it from the contacted node.
 async fn read(client: &mut Requester, name: &str, timeout: Duration, stale: bool) -> Result<Option<String>, Error> {
     let request = Request::Read { prefix: format!("setting/{name}"), after: String::new(), stale };
-    client.administer(request.into(), timeout).await.map(|answer| value_of(answer, name))
+    client.administer(request, timeout).await.map(|answer| value_of(answer, name))
 }
 
 /// A possibly stale read of a setting, directly from one simulated node.
@@ -87,7 +87,7 @@ async fn held(cluster: &Cluster, node: NodeId, name: &str) -> Result<Option<Stri
     let group = serving.group();
     let request = Request::Read { prefix: format!("setting/{name}"), after: String::new(), stale: true };
     let patience = Duration::from_secs(1);
-    let answer = cluster.unless_it_dies(group.execute(request.into(), (0, 0), patience), patience).await;
+    let answer = cluster.unless_it_dies(group.execute(request, (0, 0), patience), patience).await;
     let answer = answer.ok_or("the node does not answer")?;
     answer.map(|answer| value_of(answer, name)).map_err(|failure| failure.to_reason())
 }

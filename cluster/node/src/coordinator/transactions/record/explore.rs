@@ -5,7 +5,7 @@
 //!   a read returns a moment of its own time         a backup returns some moment
 //! ```
 //!
-//! Registers are atomic here; the explorer of `stormglass-register` shows that they are. An actor that takes no further step has crashed, and any
+//! Registers are atomic here; the explorer of `register` shows that they are. An actor that takes no further step has crashed, and any
 //! coordinator may be taken for dead. Each rule is also left out in turn, which must yield a counterexample.
 
 use bytes::Bytes;
