@@ -20,5 +20,5 @@ pub use stormglass_world::real;
 pub use stormglass_world::{
     Access, Buggify, Clock, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Instant, Limit,
     Rng, Space, TaskEnd, TaskHandle, Tasks, WallTime, World, buggify, clock, contract, disk, invariant, linger,
-    observer, probe, rng, tasks,
+    observer, probe, rng, search, tasks,
 };

@@ -8,6 +8,7 @@
 //!   observer                  probes, invariants and limits     quantity   sizes and counts with units
 //!   any                       type-erased worlds, for code that is compiled once
 //!   real                      the production world, behind the feature `real`
+//!   search                    visits every state of a model
 //!   transient                 small buffers that share an allocation
 //!   failed_jobs               how often the failures of a background job are logged
 //! ```
@@ -31,6 +32,7 @@ pub mod quantity;
 #[cfg(feature = "real")]
 pub mod real;
 pub mod rng;
+pub mod search;
 pub mod send_queue;
 pub mod tasks;
 pub mod transient;

@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use prost::Message;
+use stormglass_world::search::check_states;
 
 use super::{HEAD_BYTES, Head, SPAN, Segment, bytes_of, last_versions};
-use crate::coordinator::transactions::record::search::search;
 use crate::versioning::{Cause, Outbox, Stamp, StoredChange};
 use crate::world::NodeId;
 
@@ -191,7 +191,7 @@ impl Model {
     }
 
     fn explore(&self) -> Result<usize, Box<State>> {
-        search(State::default(), |state| self.successors(state), Self::is_safe)
+        check_states(State::default(), |state| self.successors(state), Self::is_safe)
     }
 }
 

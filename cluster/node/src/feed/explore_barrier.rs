@@ -6,7 +6,7 @@
 //!
 //! The record and the outbox are each on two of three replicas. Each rule is also left out in turn, which must yield a counterexample.
 
-use crate::coordinator::transactions::record::search::search;
+use stormglass_world::search::check_states;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
@@ -56,7 +56,7 @@ fn is_safe(steps: &[Step], listed_sets: &[u8]) -> bool {
         all
     };
     let start = State { place: Place::Intent, steps_taken: 0, has_change: false };
-    search(start, successors, |state| state.steps_taken < steps.len() || state.has_change).is_ok()
+    check_states(start, successors, |state| state.steps_taken < steps.len() || state.has_change).is_ok()
 }
 
 #[test]

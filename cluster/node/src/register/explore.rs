@@ -9,9 +9,11 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use super::{Acceptor, Ballot, Leadership, Promise};
 use stormglass_model::versioning::Stamp;
 use stormglass_world::NodeId;
+use stormglass_world::search::search;
+
+use super::{Acceptor, Ballot, Leadership, Promise};
 
 const KEY: &[u8] = b"k";
 
@@ -275,19 +277,21 @@ impl Model {
     /// The number of states and of those with two chosen rows, or a state in which a chosen write is lost.
     fn explore(&self) -> Result<(usize, usize), Box<State>> {
         let first = State { replicas: Default::default(), proposers: vec![Progress::default(); self.roles.len()] };
-        let (mut seen, mut open, mut successions) = (BTreeSet::new(), VecDeque::from([first]), 0);
-        while let Some(state) = open.pop_front() {
+        let mut successions = 0;
+        let visit = |state: &State, next: &mut Vec<((), State)>| {
             let proposals = state.proposers.iter().flat_map(|it| it.proposed.iter().zip(&it.voters));
             let mut chosen: Vec<Row> = proposals.filter(|(_, it)| it.count_ones() >= 2).map(|(row, _)| *row).collect();
             chosen.sort_by_key(|row| self.rank(Some(*row)));
             let is_lost = |earlier: &Row, later: &Row| earlier.writes & !later.writes != 0;
             if chosen.windows(2).any(|pair| is_lost(&pair[0], &pair[1])) {
-                return Err(Box::new(state));
+                return Err(Box::new(state.clone()));
             }
             successions += usize::from(chosen.len() >= 2);
-            open.extend(self.successors(&state).into_iter().filter(|next| seen.insert(fingerprint(next))));
-        }
-        Ok((seen.len(), successions))
+            next.extend(self.successors(state).into_iter().map(|successor| ((), successor)));
+            Ok(())
+        };
+        let states = search(first, fingerprint, visit).map_err(|counterexample| counterexample.flaw)?;
+        Ok((states, successions))
     }
 }
 

@@ -10,10 +10,11 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-
-use super::{Ballot, Current, Effect, Ended, Newest, Proposer, Update, Wanted, Written, decide};
 use stormglass_model::versioning::{Agreed, ReadRow, RequestId, Stamp, Tagged};
 use stormglass_world::NodeId;
+use stormglass_world::search::check_states;
+
+use super::{Ballot, Current, Effect, Ended, Newest, Proposer, Update, Wanted, Written, decide};
 
 /// Ballots have this time, or `LATE`, plus a little.
 const EARLY: u64 = 1_000;
@@ -144,23 +145,18 @@ impl Model {
 
     /// The number of states, or one that breaks a promise.
     fn explore(&self) -> Result<usize, Box<State>> {
-        let (mut seen, mut open) = (BTreeSet::new(), vec![State::default()]);
-        while let Some(state) = open.pop() {
-            let value = value_of(&Current::of(row_of(&state).as_ref()));
-            let is_kept = WRITES.iter().zip(&state.answers).all(|(write, answer)| {
+        let is_kept = |state: &State| {
+            let value = value_of(&Current::of(row_of(state).as_ref()));
+            WRITES.iter().zip(&state.answers).all(|(write, answer)| {
                 let count = value.iter().filter(|name| **name == write.name).count();
                 match answer {
                     Some(Some(told)) => count == 1 && value.starts_with(told) && told.ends_with(&[write.name]),
                     Some(None) => count == 0,
                     None => count <= 1,
                 }
-            });
-            if !is_kept {
-                return Err(Box::new(state));
-            }
-            open.extend(self.successors(&state).into_iter().filter(|next| seen.insert(next.clone())));
-        }
-        Ok(seen.len())
+            })
+        };
+        check_states(State::default(), |state| self.successors(state), is_kept)
     }
 }
 

@@ -7,8 +7,8 @@
 //!   a node may crash between events or during one: in that case some messages are sent but nothing is synced
 //! ```
 //!
-//! This explores the production state machine directly, without `stateright`. The machine can be cloned, compared and hashed, so the
-//! search fits in this file. The search is breadth-first, so a violation is reported with its shortest trace.
+//! This explores the production state machine directly, without `stateright`. The machine can be cloned, compared and hashed.
+//! A violation is reported with its shortest trace.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -20,6 +20,7 @@ use bytes::Bytes;
 use cluster::raft::{Machine, Membership, Message, Outputs, Settings, Stored};
 use cluster::world::NodeId;
 use engine::world::Rng;
+use engine::world::search::{Counterexample, search};
 use xxhash_rust::xxh3::Xxh3;
 
 use super::group::Node;
@@ -274,12 +275,9 @@ impl State {
 /// Visits every state within `scope` and checks the invariants. Calls `progress` periodically with the number of states visited.
 /// `Err` names the violated invariant and gives the trace.
 pub fn explore(scope: Scope, progress: &mut dyn FnMut(u64)) -> Result<Explored, String> {
-    let beginning = State::beginning(scope);
-    // Each visited state, with its predecessor and the event that led to it.
-    let mut seen: BTreeMap<u128, Option<(u128, Event)>> = BTreeMap::from([(beginning.hash(), None)]);
-    let (mut open, mut known) = (VecDeque::from([(beginning.hash(), beginning)]), Deliveries::new());
+    let mut known = Deliveries::new();
     let mut explored = Explored::default();
-    while let Some((state_hash, state)) = open.pop_front() {
+    let visit = |state: &State, successors: &mut Vec<(Event, State)>| {
         explored.states += 1;
         explored.led += u64::from(state.machines().any(|(_, machine)| machine.is_leader()));
         let committed = state.machines().map(|(_, machine)| machine.status().committed).max();
@@ -291,28 +289,20 @@ pub fn explore(scope: Scope, progress: &mut dyn FnMut(u64)) -> Result<Explored, 
             explored.steps += 1;
             let mut history = History::clone(&next.history.value);
             if let Err(broken) = history.check(state.nodes[place].machine.as_ref(), next.machines()) {
-                return Err(format!("{broken}; counterexample:\n{}", way(&seen, state_hash, &event)));
+                return Err((broken, event));
             }
             next.history = Known::new(history);
-            let next_hash = next.hash();
-            seen.entry(next_hash).or_insert_with(|| {
-                open.push_back((next_hash, next));
-                Some((state_hash, event))
-            });
+            successors.push((event, next));
+        }
+        Ok(())
+    };
+    match search(State::beginning(scope), State::hash, visit) {
+        Ok(_) => Ok(explored),
+        Err(Counterexample { steps, flaw: (broken, last) }) => {
+            let events: Vec<String> = steps.iter().chain([&last]).map(Event::to_string).collect();
+            Err(format!("{broken}; counterexample:\n{}", events.join("\n")))
         }
     }
-    Ok(explored)
-}
-
-/// Formats the trace that leads to `state`, followed by `last`.
-fn way(seen: &BTreeMap<u128, Option<(u128, Event)>>, mut state: u128, last: &Event) -> String {
-    let mut events = vec![last.to_string()];
-    while let Some(Some((before, event))) = seen.get(&state) {
-        events.push(event.to_string());
-        state = *before;
-    }
-    events.reverse();
-    events.join("\n")
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
-//! Visits every state of a scope breadth first, so that counterexamples are as short as possible. States are
-//! stored in full and indexed by hash; a scope has fewer than a million.
+//! Visits every state of a scope, and tells a counterexample step by step.
+//! A scope has fewer than a million states.
 
-use std::hash::BuildHasher;
+use std::hash::Hash;
 
 use cluster::replica_set::Disk;
-use hashbrown::HashTable;
-use xxhash_rust::xxh3::Xxh3Builder;
+use engine::world::search::{Counterexample, search};
+use xxhash_rust::xxh3::Xxh3Default;
 
 use super::Rule;
 use super::state::{DISKS, Histories, State, Step, disk, follow};
@@ -94,53 +94,50 @@ pub struct Explored {
     pub steps: u64,
 }
 
-/// Visits every state, optionally with one rule disabled. Calls `told` periodically with the number of states found.
+/// Visits every state, optionally with one rule disabled. Calls `told` periodically with the number of states visited.
 ///
 /// # Errors
 ///
 /// A counterexample, one step per line: a read misses an acknowledged or previously read row, or a replacement cannot complete.
 pub fn explore(scope: &Scope, without: Option<Rule>, told: &mut dyn FnMut(u64)) -> Result<Explored, String> {
     let mut histories = Histories::new(scope);
-    let hasher = Xxh3Builder::new();
     let mut start = State::default();
     for member in histories.last(0).members() {
         start.seats[member.number as usize].epoch = 1;
     }
-    let mut states = vec![start];
-    // Each state's predecessor, and the step from it.
-    let mut reached: Vec<(u32, Step)> = vec![(0, Step::Decided)];
-    let mut known: HashTable<u32> = HashTable::new();
-    known.insert_unique(hasher.hash_one(start), 0, |_| 0);
-    let (mut at, mut steps) = (0, 0_u64);
-    while at < states.len() {
-        if at.is_multiple_of(1 << 14) {
-            told(states.len() as u64);
+    let mut explored = Explored { states: 0, steps: 0 };
+    // A step is told with the state after it. A flaw is the step that breaks a promise, or `None` if the state is stuck.
+    let visit = |state: &State, successors: &mut Vec<((State, Step), State)>| {
+        if explored.states.is_multiple_of(1 << 14) {
+            told(explored.states);
         }
-        let state = states[at];
+        explored.states += 1;
         let mut broken = None;
-        follow(&state, &mut histories, without, &mut |next, step, is_broken| {
-            steps += 1;
+        follow(state, &mut histories, without, &mut |next, step, is_broken| {
+            explored.steps += 1;
             if is_broken {
                 broken.get_or_insert((next, step));
             }
-            let hash = hasher.hash_one(next);
-            if known.find(hash, |&number| states[number as usize] == next).is_none() {
-                let number = states.len() as u32;
-                states.push(next);
-                reached.push((at as u32, step));
-                known.insert_unique(hash, number, |&number| hasher.hash_one(states[number as usize]));
-            }
+            successors.push(((next, step), next));
         });
-        if let Some((last, step)) = broken {
-            return Err(story(&states, &reached, &histories, at, (last, step)));
+        if broken.is_some() || (without.is_none() && is_stuck(state, &histories, scope.never_answer)) {
+            return Err(broken);
         }
-        if without.is_none() && is_stuck(&state, &histories, scope.never_answer) {
-            let told = story(&states, &reached, &histories, at, (state, reached[at].1));
-            return Err(format!("{told}\n    and without {} the replacement never completes", scope.never_answer));
-        }
-        at += 1;
+        Ok(())
+    };
+    let Err(Counterexample { steps, flaw }) = search(start, fingerprint, visit) else { return Ok(explored) };
+    let mut lines: Vec<String> =
+        steps.iter().chain(&flaw).map(|(state, step)| format!("    {}", sentence(state, *step, &histories))).collect();
+    if flaw.is_none() {
+        lines.push(format!("    and without {} the replacement never completes", scope.never_answer));
     }
-    Ok(Explored { states: states.len() as u64, steps })
+    Err(lines.join("\n"))
+}
+
+fn fingerprint(state: &State) -> u128 {
+    let mut hasher = Xxh3Default::new();
+    state.hash(&mut hasher);
+    hasher.digest128()
 }
 
 /// Whether the current change cannot complete while the `silent` disks are down, because too few sources remain to rebuild from.
@@ -155,23 +152,6 @@ fn is_stuck(state: &State, histories: &Histories<'_>, silent: &str) -> bool {
         answers(filling) && current.is_filled(sources)
     };
     !silent.is_empty() && current.is_changing() && current.completed(may_fill).is_none()
-}
-
-/// Formats the trace that leads to state `at`, followed by `last`.
-fn story(
-    states: &[State],
-    reached: &[(u32, Step)],
-    histories: &Histories<'_>,
-    mut at: usize,
-    last: (State, Step),
-) -> String {
-    let mut steps = vec![last];
-    while at > 0 {
-        steps.push((states[at], reached[at].1));
-        at = reached[at].0 as usize;
-    }
-    let lines = steps.iter().rev().map(|(state, step)| format!("    {}", sentence(state, *step, histories)));
-    lines.collect::<Vec<_>>().join("\n")
 }
 
 fn sentence(state: &State, step: Step, histories: &Histories<'_>) -> String {

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_world::search::check_states;
+
 /// Replicas 0 to 2 serve at first. In a move, 3 takes the place of 0.
 const OLD_QUORUMS: [[usize; 2]; 3] = [[0, 1], [0, 2], [1, 2]];
 const NEW_QUORUMS: [[usize; 2]; 3] = [[1, 2], [1, 3], [2, 3]];
@@ -292,15 +294,8 @@ impl Model {
 
     /// The number of reachable states, or one that is not safe.
     fn explore(&self) -> Result<usize, Box<State>> {
-        let mut seen = BTreeSet::new();
-        let mut open = vec![State { effective: 1, ..State::default() }];
-        while let Some(state) = open.pop() {
-            if state.is_violated {
-                return Err(Box::new(state));
-            }
-            open.extend(self.successors(state).into_iter().filter(|next| seen.insert(*next)));
-        }
-        Ok(seen.len())
+        let start = State { effective: 1, ..State::default() };
+        check_states(start, |state| self.successors(*state), |state| !state.is_violated)
     }
 }
 

@@ -3,7 +3,7 @@
 //! Versions alternate: the even ones are tombstones. No read or scan may show a version older than one that was acknowledged or shown
 //! before, so an absent key must have a tombstone that is at least as new, on a majority.
 
-use std::collections::BTreeSet;
+use stormglass_world::search::check_states;
 
 const VERSIONS: u8 = 4;
 const QUORUMS: [[usize; 2]; 3] = [[0, 1], [0, 2], [1, 2]];
@@ -58,13 +58,14 @@ impl State {
 }
 
 fn is_safe(rule: Rule) -> bool {
-    let mut seen = BTreeSet::new();
-    let mut open = vec![State::default()];
-    while let Some(state) = open.pop() {
-        open.extend(state.successors(rule).into_iter().filter(|next| seen.insert(*next)));
-    }
-    assert!(seen.iter().any(|state| state.run == Some(VERSIONS)));
-    seen.iter().all(|state| !state.is_stale)
+    let mut has_longest_run = false;
+    let is_fresh = |state: &State| {
+        has_longest_run |= state.run == Some(VERSIONS);
+        !state.is_stale
+    };
+    let is_safe = check_states(State::default(), |state| state.successors(rule), is_fresh).is_ok();
+    assert!(has_longest_run || !is_safe);
+    is_safe
 }
 
 #[test]

@@ -16,8 +16,6 @@ mod explore;
 mod explore_cancellations;
 #[cfg(test)]
 mod explore_claims;
-#[cfg(test)]
-pub(crate) mod search;
 
 use bytes::Bytes;
 use prost::Message;

@@ -9,8 +9,8 @@
 //! coordinator may be taken for dead. Each rule is also left out in turn, which must yield a counterexample.
 
 use bytes::Bytes;
+use stormglass_world::search::check_states;
 
-use super::search::search;
 use super::visible;
 use crate::api::Phase;
 use crate::register::Current;
@@ -291,7 +291,7 @@ impl Model {
     }
 
     fn explore(&self) -> Result<usize, Box<State>> {
-        search(State { moments: vec![[0, 0]], ..State::default() }, |state| self.successors(state), Self::is_safe)
+        check_states(State { moments: vec![[0, 0]], ..State::default() }, |state| self.successors(state), Self::is_safe)
     }
 }
 

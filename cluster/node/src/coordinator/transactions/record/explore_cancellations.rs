@@ -6,7 +6,7 @@
 //!
 //! Transfers are atomic here; `explore.rs` shows that they are. Each rule is also left out in turn, which must yield a counterexample.
 
-use super::search::search;
+use stormglass_world::search::check_states;
 
 const TRANSFERS: u8 = 2;
 
@@ -48,7 +48,7 @@ fn is_safe(left_out: Option<Rule>) -> bool {
         }
         all
     };
-    search(State::default(), successors, |state| !state.has_replied || state.seen[0] == state.seen[1]).is_ok()
+    check_states(State::default(), successors, |state| !state.has_replied || state.seen[0] == state.seen[1]).is_ok()
 }
 
 #[test]

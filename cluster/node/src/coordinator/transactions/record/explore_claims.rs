@@ -7,7 +7,7 @@
 //! Transactions are atomic here; `explore.rs` shows that they are. The look at a claim's owner is no part of one.
 //! Each rule is also left out in turn, which must yield a counterexample.
 
-use super::search::search;
+use stormglass_world::search::check_states;
 
 /// The writes of the claim.
 const VERSIONS_MAX: u8 = 4;
@@ -129,9 +129,9 @@ impl Model {
             all.filter(|next| next.claim.1 <= VERSIONS_MAX).collect()
         };
         let is_safe = |state: &State| state.built < 2 || state.has_value != [true; 2];
-        search(State { has_value: [true, false], reads_other: true, ..State::default() }, successors, is_safe)?;
+        check_states(State { has_value: [true, false], reads_other: true, ..State::default() }, successors, is_safe)?;
         // Both had the value before the index, and either may give it up.
-        search(State { has_value: [true; 2], ..State::default() }, successors, is_safe)
+        check_states(State { has_value: [true; 2], ..State::default() }, successors, is_safe)
     }
 }
 
