@@ -5,7 +5,7 @@
 //!
 //! ```text
 //!   command_line                                           the top-level commands and their help
-//!   bench, demo, experiment, processes                     generate load; start nodes for it
+//!   bench, demo, experiment                                generate load
 //!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
 //!   security, manuals                                      certificates and principals; generated files
 //!   bulk                                                   batches, import and export
@@ -39,7 +39,6 @@ mod files;
 mod keyspace;
 mod manuals;
 mod output;
-mod processes;
 mod security;
 mod serve;
 mod storage;

@@ -3,7 +3,7 @@
 //! Modules, from the outside in. Each depends only on those in its own row or below:
 //!
 //! ```text
-//!   entry points   node (wiring), embedded (the engine without a cluster), restore
+//!   entry points   node (wiring), embedded (the engine without a cluster), restore, launcher (nodes as child processes)
 //!   requests       service (admission, handlers, replies)
 //!   data models    kinds (documents, wide columns, tables)
 //!   features       backup, feed, healing, hints, repair: each with its rules, and its worker or handler
@@ -21,7 +21,7 @@
 //! The path of one read: the same route to R replicas, hedged to the others → the newest of R responses → written back until
 //! max(majority, N - R + 1) replicas hold it → the reply → read repair of other replicas that responded with a stale version.
 //!
-//! Only `world::real` uses real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
+//! Only `world::real` and `launcher` use real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
 
 pub mod backup;
 pub mod config;
@@ -37,6 +37,7 @@ mod hints;
 pub mod interceptor;
 pub mod key_locks;
 mod kinds;
+pub mod launcher;
 pub mod metadata;
 pub mod node;
 mod register;

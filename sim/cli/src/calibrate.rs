@@ -6,12 +6,12 @@
 
 use std::fs::{self, File};
 use std::io::Write as _;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitCode, Stdio};
+use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use cluster::launcher::{self, NodeProcess};
 use serde_json::json;
 use stormglass_planning::calibration::{
     CLIENTS, COMPACTED, Compacted, Fit, KEYS, Measurements, WORKLOADS, Workload, calibrate as fit,
@@ -60,7 +60,7 @@ pub(crate) struct Calibrate {
 struct Nodes {
     program: PathBuf,
     addresses: Vec<String>,
-    processes: Vec<Child>,
+    processes: Vec<NodeProcess>,
 }
 
 /// What the runs of one workload have used.
@@ -167,33 +167,21 @@ impl Nodes {
     fn start(program: &Path, folder: &Path, settings: &str) -> Result<Self, Failed> {
         fs::create_dir(folder).map_err(failed_at(folder))?;
         let program = program.to_path_buf();
-        let listeners: Result<Vec<_>, _> = (0..NODES).map(|_| TcpListener::bind("127.0.0.1:0")).collect();
-        let addresses =
-            listeners.and_then(|all| all.iter().map(|listener| Ok(listener.local_addr()?.to_string())).collect());
-        let mut nodes = Self { program, addresses: addresses.map_err(Failed::environment)?, processes: Vec::new() };
+        let addresses = launcher::free_addresses(NODES).map_err(Failed::environment)?;
+        let addresses = addresses.iter().map(ToString::to_string).collect();
+        let mut nodes = Self { program, addresses, processes: Vec::new() };
         let members: Vec<String> =
             (1..).zip(&nodes.addresses).map(|(node, address)| format!("n{node}: \"{address}\"")).collect();
         for node in 1..=NODES {
             let config = folder.join(format!("n{node}.yaml"));
-            let text = format!(
-                "node: n{node}\ndata: n{node}\nend_with_input: true\nnodes: {{ {} }}\n{settings}",
-                members.join(", ")
-            );
+            let text = format!("node: n{node}\ndata: n{node}\nnodes: {{ {} }}\n{settings}", members.join(", "));
             fs::write(&config, text).map_err(failed_at(&config))?;
-            let mut command = nodes.command();
-            command
-                .args(["serve", "--config"])
-                .arg(config)
-                .stdin(Stdio::piped())
-                .stdout(Stdio::null())
-                .stderr(Stdio::null());
-            nodes.processes.push(command.spawn().map_err(failed_at(&nodes.program))?);
+            let process = NodeProcess::spawn(&mut launcher::serve(&nodes.program, &config));
+            nodes.processes.push(process.map_err(failed_at(&nodes.program))?);
         }
         let deadline = Instant::now() + START_TIMEOUT;
         while let Err(failed) = nodes.ask(&["put", "ready", "yes", "--consistency=all"]) {
-            if Instant::now() > deadline
-                || nodes.processes.iter_mut().any(|process| !matches!(process.try_wait(), Ok(None)))
-            {
+            if Instant::now() > deadline || nodes.processes.iter_mut().any(|process| process.exit_status().is_some()) {
                 return Err(Failed::environment(format!("the nodes did not start: {}", failed.message)));
             }
             std::thread::sleep(Duration::from_millis(200));
@@ -201,24 +189,15 @@ impl Nodes {
         Ok(nodes)
     }
 
-    /// Without the user's settings, which are meant for another cluster.
-    fn command(&self) -> Command {
-        let mut command = Command::new(&self.program);
-        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("STORMGLASS_")) {
-            command.env_remove(name);
-        }
-        command
-    }
-
     fn ask(&self, words: &[&str]) -> Result<serde_json::Value, Failed> {
-        let mut command = self.command();
+        let mut command = launcher::command(&self.program);
         command.args(words).arg(format!("--node={}", self.addresses[0]));
         json_output(command)
     }
 
     /// `length` is the option that ends the run. Returns how many operations succeeded.
     fn bench(&self, workload: Workload, length: &str) -> Result<f64, Failed> {
-        let mut command = self.command();
+        let mut command = launcher::command(&self.program);
         command
             .args(["bench", "--pool", "--timeout=10s", length, "--keyspace", &keyspace(workload)])
             .args(self.addresses.iter().map(|address| format!("--node={address}")));
@@ -259,15 +238,5 @@ impl Nodes {
             ticks += fields.skip(11).take(2).filter_map(|field| field.parse::<u64>().ok()).sum::<u64>();
         }
         Ok(ticks)
-    }
-}
-
-impl Drop for Nodes {
-    fn drop(&mut self) {
-        for process in &mut self.processes {
-            // It may have ended already.
-            let _ = process.kill();
-            let _ = process.wait();
-        }
     }
 }

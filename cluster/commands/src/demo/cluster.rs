@@ -9,13 +9,12 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::process::Child;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use rustix::process::Signal;
 use serde::Serialize;
+use stormglass_node::launcher::{self, NodeProcess, Signal};
 use stormglass_node::metadata::{Balance, Command, Request};
 use stormglass_node::world::real::{Link, Proxy};
 use stormglass_node::world::{NodeId, Peer};
@@ -27,7 +26,6 @@ use crate::cluster::arguments::Init;
 use crate::cluster::{added, found_cluster};
 use crate::connection::connect;
 use crate::error::Failed;
-use crate::processes;
 
 /// Timeout for a node to start, or for a metadata change.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -74,7 +72,7 @@ struct Process {
     address: String,
     http: String,
     /// `None` once the process has exited.
-    child: Option<Child>,
+    child: Option<NodeProcess>,
     is_paused: bool,
 }
 
@@ -100,10 +98,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 fn end(process: &mut Process) {
-    if let Some(mut child) = process.child.take() {
-        let _ = child.kill();
-        let _ = child.wait();
-    }
+    process.child = None;
     process.is_paused = false;
 }
 
@@ -134,7 +129,7 @@ impl Cluster {
     /// Starts a node that is not a member of a cluster yet, and returns its address for other nodes.
     async fn create(&self, node: NodeId) -> Result<String, Failed> {
         let failed = |error: std::io::Error| Failed::environment(format!("cannot create {node}: {error}"));
-        let free = processes::free_addresses(2).map_err(failed)?;
+        let free = launcher::free_addresses(2).map_err(failed)?;
         let address = free[0].to_string();
         let http = free[1].to_string();
         let text = format!("node: {node}\ndata: data-{node}\nlisten: {address}\n");
@@ -155,10 +150,11 @@ impl Cluster {
         }
         let process = processes.get_mut(&node).ok_or_else(|| unknown(node))?;
         let log = std::fs::File::options().create(true).append(true).open(self.log(node)).map_err(failed)?;
-        let mut command = processes::serve(&self.folder.join(format!("{node}.yaml"))).map_err(failed)?;
+        let program = std::env::current_exe().map_err(failed)?;
+        let mut command = launcher::serve(&program, &self.folder.join(format!("{node}.yaml")));
         // Use a separate process group, so that Ctrl-C reaches only the demo, which then stops its nodes.
         command.args(["--http", &process.http]).stderr(log).process_group(0);
-        process.child = Some(command.spawn().map_err(failed)?);
+        process.child = Some(NodeProcess::spawn(&mut command).map_err(failed)?);
         Ok(())
     }
 
@@ -200,7 +196,7 @@ impl Cluster {
     pub(super) fn nodes(&self) -> Vec<NodeView> {
         let mut ended = Vec::new();
         let see = |(node, process): (&NodeId, &mut Process)| {
-            if process.child.as_mut().is_some_and(|child| matches!(child.try_wait(), Ok(Some(_)))) {
+            if process.child.as_mut().is_some_and(|child| child.exit_status().is_some()) {
                 end(process);
                 ended.push(*node);
             }
@@ -341,10 +337,9 @@ impl Cluster {
     fn stand_still(&self, node: NodeId, needed: Condition, (is_paused, signal): (bool, Signal)) -> Result<(), Failed> {
         check(&self.seen(node)?, needed)?;
         if let Some(process) = self.processes().get_mut(&node)
-            && let Some(child) = &process.child
+            && let Some(child) = &mut process.child
         {
-            processes::signal(child, signal)
-                .map_err(|error| Failed::environment(format!("cannot signal {node}: {error}")))?;
+            child.signal(signal).map_err(|error| Failed::environment(format!("cannot signal {node}: {error}")))?;
             process.is_paused = is_paused;
         }
         Ok(())
@@ -424,9 +419,9 @@ impl Cluster {
 
     /// Shuts all nodes down gracefully.
     pub(super) async fn close(&self) {
-        for process in self.processes().values() {
+        for process in self.processes().values_mut() {
             for signal in [Signal::CONT, Signal::TERM] {
-                let _ = process.child.as_ref().map(|child| processes::signal(child, signal));
+                let _ = process.child.as_mut().map(|child| child.signal(signal));
             }
         }
         let looks = Looks::within(CLOSING);

@@ -6,10 +6,9 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::Child;
 use std::time::Duration;
 
-use rustix::process::Signal;
+use stormglass_node::launcher::{self, NodeProcess};
 use stormglass_node::world::NodeId;
 use stormglass_server::members::status_of;
 
@@ -17,7 +16,6 @@ use crate::cluster::arguments::Init;
 use crate::cluster::found_cluster;
 use crate::connection::{self, connect};
 use crate::error::Failed;
-use crate::processes;
 
 /// The experiment fails if any step takes longer than this.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
@@ -28,18 +26,9 @@ pub(super) const ANSWER: Duration = Duration::from_secs(3);
 /// The nodes, as processes.
 pub(super) struct Nodes {
     pub(super) addresses: BTreeMap<NodeId, String>,
-    processes: BTreeMap<NodeId, Child>,
+    processes: BTreeMap<NodeId, NodeProcess>,
     /// Extra arguments for `serve`.
     options: &'static [&'static str],
-}
-
-impl Drop for Nodes {
-    fn drop(&mut self) {
-        for process in self.processes.values_mut() {
-            let _ = process.kill();
-            let _ = process.wait();
-        }
-    }
 }
 
 impl Nodes {
@@ -50,7 +39,7 @@ impl Nodes {
     pub(super) fn start_with(options: &'static [&'static str], count: u16, folder: &Path) -> Result<Self, Failed> {
         let failed = |error: std::io::Error| Failed::environment(format!("{}: {error}", folder.display()));
         let mut nodes = Self { addresses: BTreeMap::new(), processes: BTreeMap::new(), options };
-        for (number, address) in (1..).zip(processes::free_addresses(count.into()).map_err(failed)?) {
+        for (number, address) in (1..).zip(launcher::free_addresses(count.into()).map_err(failed)?) {
             let node = NodeId(number);
             let address = address.to_string();
             let text = format!("node: {node}\ndata: data-{node}\nlisten: {address}\n");
@@ -75,14 +64,15 @@ impl Nodes {
 
     pub(super) fn begin(&mut self, node: NodeId, folder: &Path) -> Result<(), Failed> {
         let failed = |error: std::io::Error| Failed::environment(format!("cannot start {node}: {error}"));
-        let mut process = processes::serve(&folder.join(format!("{node}.yaml"))).map_err(failed)?;
-        self.processes.insert(node, process.args(self.options).spawn().map_err(failed)?);
+        let program = std::env::current_exe().map_err(failed)?;
+        let mut command = launcher::serve(&program, &folder.join(format!("{node}.yaml")));
+        self.processes.insert(node, NodeProcess::spawn(command.args(self.options)).map_err(failed)?);
         Ok(())
     }
 
     /// A node's process id.
     pub(super) fn process(&self, node: NodeId) -> u32 {
-        self.processes.get(&node).map_or(0, Child::id)
+        self.processes.get(&node).map_or(0, NodeProcess::id)
     }
 
     /// Adds lines to its configuration, for the next start.
@@ -95,17 +85,13 @@ impl Nodes {
 
     /// Shuts a node down gracefully.
     pub(super) fn stop(&mut self, node: NodeId) -> Result<(), Failed> {
-        let Some(mut process) = self.processes.remove(&node) else { return Ok(()) };
+        let Some(process) = self.processes.remove(&node) else { return Ok(()) };
         let failed = |error: std::io::Error| Failed::environment(format!("cannot stop {node}: {error}"));
-        processes::signal(&process, Signal::TERM).map_err(failed)?;
-        process.wait().map(drop).map_err(failed)
+        process.stop().map_err(failed)
     }
 
     pub(super) fn kill(&mut self, node: NodeId) {
-        if let Some(mut process) = self.processes.remove(&node) {
-            let _ = process.kill();
-            let _ = process.wait();
-        }
+        self.processes.remove(&node);
     }
 }
 

@@ -11,18 +11,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use cluster::client::requester::Requester;
+use cluster::launcher::{self, NodeProcess, Signal};
 use cluster::metadata::{Answer, Founding, GroupStatus, Member, Request};
 use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, NodeId};
 use engine::world::World as _;
 use engine::world::real::RealWorld;
-use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::{Instant, sleep};
 
 use super::Failure;
@@ -55,28 +54,20 @@ pub(super) struct Nodes {
 
 #[derive(Default)]
 struct State {
-    running: BTreeMap<NodeId, Child>,
+    running: BTreeMap<NodeId, NodeProcess>,
     /// Nodes that a fault has stopped and will restart.
     away: BTreeSet<NodeId>,
     /// Whether the run has ended, so that no process may start.
     is_over: bool,
 }
 
-impl Drop for Nodes {
-    fn drop(&mut self) {
-        self.end();
-    }
-}
-
 impl Nodes {
     /// Starts the plan's nodes in `folder` and bootstraps the cluster.
     pub(super) async fn start(program: &Path, folder: &Path, plan: &Scenario, links: &Links) -> Result<Self, Failure> {
-        // Hold all listeners at once, so that no two nodes get the same port.
-        let listeners: io::Result<Vec<_>> =
-            plan.cluster.nodes().map(|node| Ok((node, std::net::TcpListener::bind("127.0.0.1:0")?))).collect();
+        let addresses = launcher::free_addresses(plan.cluster.node_count.into()).map_err(Failure::environment)?;
         let mut doors = BTreeMap::new();
-        for (node, listener) in listeners.map_err(Failure::environment)? {
-            let address = listener.local_addr().map_err(Failure::environment)?.to_string();
+        for (node, address) in plan.cluster.nodes().zip(addresses) {
+            let address = address.to_string();
             fs::write(folder.join(format!("{node}.yaml")), configuration(plan, node, &address))
                 .map_err(Failure::environment)?;
             let door = links.proxy().open(node, address).await.map_err(Failure::environment)?;
@@ -219,28 +210,21 @@ impl Nodes {
             return Ok(());
         }
         let log = File::options().create(true).append(true).open(self.folder.join(format!("{node}.log")))?;
-        let mut process = Command::new(&self.program);
-        process.args(["serve", "--config"]).arg(self.folder.join(format!("{node}.yaml")));
-        process.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-        state.running.insert(node, process.spawn()?);
+        let mut command = launcher::serve(&self.program, &self.folder.join(format!("{node}.yaml")));
+        state.running.insert(node, NodeProcess::spawn(command.stderr(log))?);
         Ok(())
     }
 
     /// Kills the process of a node, if it has one.
     pub(super) fn kill(&self, node: NodeId) {
-        if let Some(mut process) = self.lock().running.remove(&node) {
-            let _ = process.kill();
-            let _ = process.wait();
-        }
+        self.lock().running.remove(&node);
     }
 
     /// Pauses or resumes a node's process.
     pub(super) fn pause(&self, node: NodeId, stands_still: bool) {
-        let state = self.lock();
-        let process = state.running.get(&node).and_then(|process| Pid::from_raw(process.id().cast_signed()));
-        if let Some(process) = process {
-            // Ignore errors: the process may have exited.
-            let _ = kill_process(process, if stands_still { Signal::STOP } else { Signal::CONT });
+        if let Some(process) = self.lock().running.get_mut(&node) {
+            // The process may be exiting.
+            let _ = process.signal(if stands_still { Signal::STOP } else { Signal::CONT });
         }
     }
 
@@ -267,7 +251,7 @@ impl Nodes {
     pub(super) fn ended(&self) -> Vec<String> {
         let mut ended = Vec::new();
         self.lock().running.retain(|node, process| {
-            let Ok(Some(status)) = process.try_wait() else { return true };
+            let Some(status) = process.exit_status() else { return true };
             ended.push(format!("{node} exited ({status}): {}", self.last_words(*node)));
             false
         });
@@ -285,12 +269,7 @@ impl Nodes {
     pub(super) fn end(&self) {
         let mut state = self.lock();
         state.is_over = true;
-        for process in state.running.values_mut() {
-            let _ = process.kill();
-        }
-        for (_, mut process) in std::mem::take(&mut state.running) {
-            let _ = process.wait();
-        }
+        state.running.clear();
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
