@@ -5,7 +5,7 @@
 //!
 //! ```text
 //!   command_line                                           the top-level commands and their help
-//!   bench, demo, experiment                                generate load
+//!   bench, demo, experiment, zipf                          generate load
 //!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
 //!   security, manuals                                      certificates and principals; generated files
 //!   bulk                                                   batches, import and export
@@ -43,6 +43,7 @@ mod security;
 mod serve;
 mod storage;
 mod values;
+mod zipf;
 
 use std::process::ExitCode;
 

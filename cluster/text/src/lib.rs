@@ -4,11 +4,13 @@
 //! ```text
 //!   decoding   bytes to UTF-8          yaml   the limits of a YAML text, and the causes of its errors
 //!   help       the layout of `--help`, behind the feature `help`
+//!   junit      test reports for CI systems
 //! ```
 
 mod decoding;
 #[cfg(feature = "help")]
 pub mod help;
+pub mod junit;
 mod yaml;
 
 pub use self::decoding::{Decoded, decode, without_mark};

@@ -31,6 +31,11 @@ impl Rng {
         Self::from_seed(hash)
     }
 
+    /// Draws from a distribution of `rand`.
+    pub fn sample<T>(&mut self, distribution: &impl rand::distr::Distribution<T>) -> T {
+        distribution.sample(&mut self.stream)
+    }
+
     /// 64 random bits.
     pub fn next_u64(&mut self) -> u64 {
         self.stream.next_u64()

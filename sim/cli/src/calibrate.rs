@@ -131,7 +131,7 @@ fn keyspace(workload: Workload) -> String {
     format!("bytes{}", workload.value_bytes)
 }
 
-fn yaml(cores: usize, fit: &Fit, measured_micros: &[f64], [median, p99]: [u128; 2]) -> String {
+fn yaml(cores: usize, fit: &Fit, measured_micros: &[f64], [median, p99]: [u64; 2]) -> String {
     // The file to which this is appended may lack its last line break.
     let mut text =
         "\n# CPU time of three nodes for one operation:\n#   reads   values   measured     fitted\n".to_string();
@@ -150,17 +150,17 @@ fn yaml(cores: usize, fit: &Fit, measured_micros: &[f64], [median, p99]: [u128; 
 }
 
 /// The median and the p99 of a small append with its sync.
-fn sync_micros(folder: &Path) -> std::io::Result<[u128; 2]> {
+fn sync_micros(folder: &Path) -> std::io::Result<[u64; 2]> {
     let mut file = File::create(folder.join("syncs"))?;
     let mut micros = Vec::new();
     for _ in 0..SYNCS {
         let began = Instant::now();
         file.write_all(&[1; 512])?;
         file.sync_data()?;
-        micros.push(began.elapsed().as_micros().max(1));
+        micros.push(began.elapsed().as_micros().max(1) as u64);
     }
-    micros.sort_unstable();
-    Ok([50, 99].map(|percent| micros[SYNCS * percent / 100 - 1]))
+    let percentiles = stormglass_check::check::latency::percentiles(micros);
+    Ok([percentiles.micros_p50, percentiles.micros_p99])
 }
 
 impl Nodes {

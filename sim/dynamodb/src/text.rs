@@ -39,8 +39,3 @@ pub(crate) fn field(label: &str, text: &str) -> String {
     }
     lines.iter().enumerate().map(|(place, line)| unwrapped(if place == 0 { label } else { "" }, line)).collect()
 }
-
-pub(crate) fn xml(text: &str) -> String {
-    let text = text.lines().map(printable).collect::<Vec<_>>().join("\n");
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
-}

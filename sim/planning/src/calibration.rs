@@ -70,14 +70,14 @@ pub struct Measurements {
     pub micros: [f64; WORKLOADS.len()],
     pub compacted: Compacted,
     /// The median and the p99.
-    pub sync_micros: [u128; 2],
+    pub sync_micros: [u64; 2],
 }
 
 /// A workload in a simulation.
 #[derive(Debug, Clone, Copy)]
 struct Simulated {
     workload: Workload,
-    sync_micros: [u128; 2],
+    sync_micros: [u64; 2],
 }
 
 pub fn calibrate(measured: &Measurements, work: &Work<'_>) -> Result<Fit, String> {

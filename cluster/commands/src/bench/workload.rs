@@ -12,8 +12,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use clap::ValueEnum;
 use engine::world::Rng;
 
-/// The Zipf exponent.
-const SKEW: f64 = 0.99;
+use crate::zipf::Zipf;
 
 /// A workload by name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -131,39 +130,6 @@ fn scattered(index: u64, count: u64) -> u64 {
         number = number.wrapping_add(0x5851_f42d_4c95_7f2d) & mask;
         if number < count {
             return number;
-        }
-    }
-}
-
-/// Ranks below `count`, drawn by Zipf's law (Gray et al., SIGMOD 1994).
-struct Zipf {
-    count: f64,
-    zeta: f64,
-    alpha: f64,
-    eta: f64,
-}
-
-impl Zipf {
-    fn new(count: u64) -> Self {
-        // Beyond the first ranks, the integral approximates the sum.
-        const EXACT: u64 = 10_000;
-        let exact: f64 = (1..=count.min(EXACT)).map(|rank| (rank as f64).powf(-SKEW)).sum();
-        let integral = |rank: f64| rank.powf(1.0 - SKEW) / (1.0 - SKEW);
-        let rest = if count > EXACT { integral(count as f64 + 0.5) - integral(EXACT as f64 + 0.5) } else { 0.0 };
-        let zeta = exact + rest;
-        let count = count as f64;
-        let eta = (1.0 - (2.0 / count).powf(1.0 - SKEW)) / (1.0 - (1.0 + 0.5_f64.powf(SKEW)) / zeta);
-        Self { count, zeta, alpha: 1.0 / (1.0 - SKEW), eta }
-    }
-
-    fn rank(&self, random: &mut Rng) -> u64 {
-        let drawn = (random.next_u64() >> 11) as f64 / (1_u64 << 53) as f64;
-        let scaled = drawn * self.zeta;
-        let last = self.count as u64 - 1;
-        match scaled {
-            scaled if scaled < 1.0 => 0,
-            scaled if scaled < 1.0 + 0.5_f64.powf(SKEW) => last.min(1),
-            _ => ((self.count * (self.eta * drawn - self.eta + 1.0).powf(self.alpha)) as u64).min(last),
         }
     }
 }

@@ -17,11 +17,11 @@ use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 use engine::world::Rng;
 use engine::{Compression, Durability, Options, Statistics};
 
-use super::data::{self, Zipf};
 use super::measure::{Written, between, progress, ratio};
 use super::table::{Cell, Column, Table};
-use super::{Common, Database, Workplace, open, parse_bytes, remove};
+use super::{Common, Database, Workplace, data, open, parse_bytes, remove};
 use crate::error::Failed;
+use crate::zipf::Zipf;
 
 #[derive(Debug, Args)]
 #[command(
@@ -150,7 +150,7 @@ fn measure(arguments: &Amplification, trial: &Trial, directory: &Path, json: boo
     let random = Rng::from_seed(arguments.common.seed);
     let zipf = trial.is_uneven.then(|| Zipf::new(trial.keys));
     let draw = |random: &mut Rng| match &zipf {
-        Some(zipf) => data::scattered_key(zipf.draw(random)),
+        Some(zipf) => data::scattered_key(zipf.rank(random)),
         None => data::scattered_key(random.below(trial.keys)),
     };
     let bar = progress(trial.strategy, trial.keys * 2, json);

@@ -68,32 +68,6 @@ pub(super) fn write<K: AsRef<[u8]>>(
     Ok(())
 }
 
-/// A Zipf distribution with exponent 1: rank r has weight 1 / r.
-pub(super) struct Zipf {
-    /// Cumulative weights by rank.
-    sums: Vec<u64>,
-}
-
-impl Zipf {
-    /// For numbers below `count`, which is at most 2^32.
-    pub(super) fn new(count: u64) -> Self {
-        let mut sum = 0;
-        let sums = (1..=count)
-            .map(|rank| {
-                sum += (1 << 40) / rank;
-                sum
-            })
-            .collect();
-        Self { sums }
-    }
-
-    pub(super) fn draw(&self, random: &mut Rng) -> u64 {
-        let Some(&total) = self.sums.last() else { return 0 };
-        let drawn = random.below(total);
-        self.sums.partition_point(|sum| *sum <= drawn) as u64
-    }
-}
-
 /// The largest accepted size: 1 TiB.
 const BYTES_MOST: usize = 1 << 40;
 

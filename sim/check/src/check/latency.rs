@@ -71,8 +71,8 @@ fn measure_phase(history: &History, phase: &Phase) -> ByKind {
     by_kind.into_iter().map(|(kind, micros)| (kind, percentiles(micros))).collect()
 }
 
-/// `micros` must not be empty.
-fn percentiles(mut micros: Vec<u64>) -> Percentiles {
+/// The exact percentiles, by nearest rank. `micros` must not be empty.
+pub fn percentiles(mut micros: Vec<u64>) -> Percentiles {
     micros.sort_unstable();
     let at = |per_thousand: usize| micros[(micros.len() * per_thousand).div_ceil(1_000) - 1];
     Percentiles {

@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use reports::facts::Verdict;
 use serde_json::{Value as Json, json};
 use stormglass_syscalls::supervise::printable;
+use stormglass_text::junit::{self, Case, Status};
 
 use super::{Accepted, Finding, Severity};
-use crate::text::{field, xml};
+use crate::text::field;
 
 const NO_FAULT: &str = "No fault struck. Faults spare the calls that fixtures and tests make themselves:\n\
                         mark a block with `faults`, or name a package with --storm-app or\n--storm-library.";
@@ -224,39 +225,35 @@ impl Report {
 
     /// One test case for each finding, one for each test that has none or was not fully searched, and one for a failure of the run.
     pub fn junit(&self) -> String {
-        let case = |name: &str, content: &str| {
-            format!("    <testcase classname=\"storm\" name=\"{}\">{content}</testcase>\n", xml(name))
+        let case = |name: &str, status, message: &str| Case {
+            class: "storm".to_string(),
+            name: printable(name),
+            status,
+            message: printable(message),
+            ..Case::default()
         };
         let mut cases = Vec::new();
         for finding in self.findings() {
-            let tag = if self.fails(&finding) { "failure" } else { "skipped" };
-            let content = format!("<{tag} message=\"{}\">{}</{tag}>", xml(&finding.title()), xml(&finding.text()));
-            cases.push(case(&finding.id, &content));
+            let status = if self.fails(&finding) { Status::Failure } else { Status::Skipped };
+            let lines: Vec<String> = finding.text().lines().map(printable).collect();
+            cases.push(Case { details: lines.join("\n"), ..case(&finding.id, status, &finding.title()) });
         }
         for (name, results) in &self.tests {
             for result in results.iter().filter(|result| result.findings.is_empty() || result.gap().is_some()) {
                 cases.push(match result {
                     TestResult { fails_without_faults: true, .. } => {
-                        case(name, "<failure message=\"fails without faults\"/>")
+                        case(name, Status::Failure, "fails without faults")
                     }
-                    TestResult { is_unrepeatable: true, .. } => case(name, "<skipped message=\"not repeatable\"/>"),
-                    _ if result.gap().is_some() => case(name, "<skipped message=\"not fully searched\"/>"),
-                    TestResult { tried: 0, orders: 0, .. } => case(name, "<skipped message=\"no fault struck\"/>"),
-                    _ => case(name, ""),
+                    TestResult { is_unrepeatable: true, .. } => case(name, Status::Skipped, "not repeatable"),
+                    _ if result.gap().is_some() => case(name, Status::Skipped, "not fully searched"),
+                    TestResult { tried: 0, orders: 0, .. } => case(name, Status::Skipped, "no fault struck"),
+                    _ => case(name, Status::Passed, ""),
                 });
             }
         }
         if let Some(reason) = self.run_failure() {
-            cases.push(case("run", &format!("<failure message=\"{}\"/>", xml(reason))));
+            cases.push(case("run", Status::Failure, reason));
         }
-        let [failures, skipped] =
-            ["<failure", "<skipped"].map(|tag| cases.iter().filter(|case| case.contains(tag)).count());
-        format!(
-            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n  \
-             <testsuite name=\"storm dynamodb\" tests=\"{}\" failures=\"{failures}\" errors=\"0\" skipped=\"{skipped}\">\n\
-             {}  </testsuite>\n</testsuites>\n",
-            cases.len(),
-            cases.concat()
-        )
+        junit::document("storm dynamodb", 0.0, &cases, "")
     }
 }

@@ -11,6 +11,8 @@
 
 use std::io::{self, Write};
 
+use stormglass_text::junit::{Case, Status, Suite};
+
 use super::folder::{Folder, FolderError};
 use super::outcome::{Judgement, Outcome};
 use super::summary::Summary;
@@ -29,7 +31,7 @@ pub(super) fn write(
             let outcome = outcome?;
             add(file, &outcome, &replay(&outcome.scenario, outcome.seed))?;
         }
-        end(file)
+        Suite::end(file, "")
     })
 }
 
@@ -38,61 +40,32 @@ fn begin(file: &mut impl Write, name: &str, summary: &Summary) -> io::Result<()>
     let failures = summary.failures();
     let all: u64 = summary.causes.values().map(|cause| cause.count).sum::<u64>() + summary.causes_beyond;
     let skipped = all - failures;
-    let name = escaped(name);
-    let tests = summary.runs;
     let seconds = summary.cpu_micros as f64 / 1e6;
-    writeln!(file, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
-    writeln!(file, r#"<testsuites name="{name}" tests="{tests}" failures="{failures}" errors="0">"#)?;
-    writeln!(
-        file,
-        r#"  <testsuite name="{name}" tests="{tests}" failures="{failures}" errors="0" skipped="{skipped}" time="{seconds:.3}">"#
-    )
+    Suite { name, tests: summary.runs, failures, errors: 0, skipped, seconds }.begin(file)
 }
 
 /// Adds a run. `replay` is the command that repeats it.
 fn add(file: &mut impl Write, outcome: &Outcome, replay: &str) -> io::Result<()> {
-    let scenario = escaped(&outcome.scenario);
-    let seed = outcome.seed;
-    let seconds = outcome.wall_micros as f64 / 1e6;
-    write!(file, r#"    <testcase classname="{scenario}" name="seed {seed}" time="{seconds:.3}""#)?;
+    let mut case = Case {
+        class: outcome.scenario.to_string(),
+        name: format!("seed {}", outcome.seed),
+        seconds: outcome.wall_micros as f64 / 1e6,
+        ..Case::default()
+    };
     // As in the summary, a run without a signature has passed, even if it was vacuous.
-    let Some(signature) = &outcome.signature else { return writeln!(file, "/>") };
-    let signature = escaped(&signature.to_string());
-    let unmet = escaped(&outcome.unmet.join("\n"));
-    let words = outcome.verdict.words();
-    match outcome.verdict {
-        Judgement::Holds => writeln!(file, "/>"),
-        Judgement::Undecided => writeln!(file, r#"><skipped message="{words}: {signature}"/></testcase>"#),
-        Judgement::Fails | Judgement::Vacuous | Judgement::NotDeterministic => {
-            write!(file, r#"><failure type="{signature}" message="{words}: {signature}">{unmet}"#)?;
-            writeln!(file, "\nreplay: {}</failure></testcase>", escaped(replay))
+    if let Some(signature) = &outcome.signature {
+        case.message = format!("{}: {signature}", outcome.verdict.words());
+        match outcome.verdict {
+            Judgement::Holds => {}
+            Judgement::Undecided => case.status = Status::Skipped,
+            Judgement::Fails | Judgement::Vacuous | Judgement::NotDeterministic => {
+                case.status = Status::Failure;
+                case.kind = signature.to_string();
+                case.details = format!("{}\nreplay: {replay}", outcome.unmet.join("\n"));
+            }
         }
     }
-}
-
-/// Ends the file.
-fn end(file: &mut impl Write) -> io::Result<()> {
-    writeln!(file, "  </testsuite>\n</testsuites>")
-}
-
-/// Escapes XML text or an attribute value. Characters that XML cannot represent become U+FFFD.
-fn escaped(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '&' => escaped.push_str("&amp;"),
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '"' => escaped.push_str("&quot;"),
-            '\'' => escaped.push_str("&apos;"),
-            '\n' => escaped.push_str("&#10;"),
-            '\r' => escaped.push_str("&#13;"),
-            '\t' => escaped.push_str("&#9;"),
-            '\0'..='\u{1f}' | '\u{fffe}' | '\u{ffff}' => escaped.push('\u{fffd}'),
-            letter => escaped.push(letter),
-        }
-    }
-    escaped
+    case.write(file)
 }
 
 #[cfg(test)]
@@ -124,7 +97,7 @@ mod tests {
         outcomes.iter().for_each(|outcome| {
             add(&mut file, outcome, &format!("{nasty} --seed {}", outcome.seed)).expect("writing to memory cannot fail")
         });
-        end(&mut file).expect("writing to memory cannot fail");
+        Suite::end(&mut file, "").expect("writing to memory cannot fail");
         let text = String::from_utf8(file).expect("text");
         let document = roxmltree::Document::parse(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
         let readable = nasty.replace(['\u{0}', '\u{7}', '\u{b}', '\u{fffe}'], "\u{fffd}");

@@ -84,11 +84,13 @@ fn answered(cell: &Case, counted: &[&Operation]) -> Vec<(u64, u64)> {
 /// Median and 99th percentile of the operations that were answered.
 fn percentiles(counted: &[&Operation]) -> Option<(u64, u64)> {
     let answered = counted.iter().filter(|operation| operation.outcome.is_ok());
-    let mut took: Vec<u64> =
+    let took: Vec<u64> =
         answered.filter_map(|operation| Some(operation.completed_micros? - operation.invoked_micros)).collect();
-    took.sort_unstable();
-    let at = |percent: usize| took[(took.len() * percent).div_ceil(100) - 1];
-    (!took.is_empty()).then(|| (at(50), at(99)))
+    if took.is_empty() {
+        return None;
+    }
+    let percentiles = stormglass_check::check::latency::percentiles(took);
+    Some((percentiles.micros_p50, percentiles.micros_p99))
 }
 
 fn add_staleness(measured: &mut CapRun, stale: &Findings, history: &History, window: &Phase) {
