@@ -8,17 +8,17 @@ cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 8ms, p99: 30ms }, survival: random }
 workload:
-  clients: 6
-  duration: 50s
+  clients: 8
+  duration: 90s
   rate: 200/s
   keys: { count: 32, distribution: uniform }
   mix: { read: 35, write: 60, delete: 5 }
-  value_bytes: 16..4000
+  value_bytes: 1000..6000
   consistency: { read: quorum, write: quorum }
 faults:
-  - every: 2500ms..4s
-    until: 49s
-    crash: { node: all, power: lost, down: 50ms..300ms, again: { after: 100us..150ms, times: 3 } }
+  - every: 4500ms..5500ms
+    until: 89s
+    crash: { node: all, power: lost, down: 50ms..300ms, again: { after: 100us..400ms, times: 3 } }
 expect:
   lost_writes: 0
   stale_reads: 0

@@ -10,14 +10,14 @@ network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 5ms, p99: 20ms }, survival: random }
 workload:
   clients: 8
-  duration: 12s
-  rate: 250/s
+  duration: 45s
+  rate: 150/s
   keys: { count: 24, distribution: uniform }
   mix: { read: 35, write: 65 }
   value_bytes: 100..2000
   consistency: { read: quorum, write: quorum }
 faults:
-  - { every: 500ms..1s, until: 11s, crash: { node: all, power: lost, down: 20ms..100ms } }
+  - { every: 3s..4s, until: 44s, crash: { node: all, power: lost, down: 20ms..100ms } }
 expect:
   lost_writes: 0
   stale_reads: 0

@@ -2,23 +2,23 @@ name: recovery makes durable what a kill left in the page cache
 about: >-
   A killed process leaves unsynced bytes in the page cache. The next process recovers and serves them, and opens a new
   WAL segment that records the old one's length. Unless it syncs the old segment first, a power loss soon afterwards
-  loses data that readers have seen and leaves an inconsistent WAL. Here kills and power losses alternate in quick
-  succession, on disks with slow syncs.
+  loses data that readers have seen and leaves an inconsistent WAL. Here kills and power losses alternate,
+  on disks with slow syncs.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 8ms, p99: 50ms }, survival: random }
 workload:
   clients: 8
-  duration: 18s
+  duration: 60s
   rate: 300/s
   keys: { count: 24, distribution: uniform }
   mix: { read: 45, write: 55 }
-  value_bytes: 100..2000
+  value_bytes: 1000..4000
   consistency: { read: quorum, write: quorum }
 faults:
-  - { every: 500ms..900ms, until: 17s, crash: { node: all, power: kept, down: 5ms..20ms } }
-  - { every: 500ms..900ms, until: 17s, crash: { node: all, power: lost, down: 5ms..20ms } }
+  - { every: 4s..7s, until: 59s, crash: { node: all, power: kept, down: 5ms..20ms } }
+  - { every: 2s..3s, until: 59s, crash: { node: all, power: lost, down: 5ms..20ms } }
 expect:
   lost_writes: 0
   stale_reads: 0

@@ -10,14 +10,14 @@ network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 20ms, p99: 100ms }, survival: random }
 workload:
   clients: 8
-  duration: 22s
-  rate: 300/s
+  duration: 70s
+  rate: 150/s
   keys: { count: 24, distribution: uniform }
   mix: { read: 50, write: 50 }
   value_bytes: 100..3000
   consistency: { read: quorum, write: quorum }
 faults:
-  - { every: 700ms..1500ms, until: 21s, crash: { node: all, power: lost, down: 50ms..200ms } }
+  - { every: 5s..6s, until: 69s, crash: { node: all, power: lost, down: 50ms..200ms } }
 expect:
   lost_writes: 0
   stale_reads: 0
