@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -18,6 +18,7 @@ use cluster::node::Node;
 use cluster::ring::Placement;
 use cluster::world::{ClientId, NodeId};
 use engine::world::TaskHandle;
+use parking_lot::Mutex;
 use sim::world::{NodeSettings, SimulatedNode, Simulator, run_sealed, thread_cpu_micros};
 
 const PARTITIONS: u32 = 1_024;
@@ -65,7 +66,7 @@ impl Cluster {
                 true => Node::start_as_configured(world, config, None).await.unwrap(),
                 false => Node::start_in_group(world, config, None).await.unwrap(),
             };
-            serving.lock().unwrap().insert(node, started.clone());
+            serving.lock().insert(node, started.clone());
             started.serve().await;
         }));
         self.machines.insert(node, machine);
@@ -88,7 +89,7 @@ impl Cluster {
         };
         let are_there =
             |serving: &BTreeMap<_, _>| serving.len() == self.machines.len() && serving.values().all(is_there);
-        while !are_there(&self.serving.lock().unwrap()) {
+        while !are_there(&self.serving.lock()) {
             self.simulator.sleep_micros(SECOND / 20).await;
         }
     }

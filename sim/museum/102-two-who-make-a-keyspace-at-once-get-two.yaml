@@ -10,12 +10,12 @@ campaign: not known
 edits:
   - item: Core::keyspace
     replace: |-
-      let known = || self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).get(name).copied();
+      let known = || self.keyspaces.lock().get(name).copied();
       if let Some(number) = known() {
           return Ok(Keyspace(number));
       }
     with: |-
-      let known = self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).get(name).copied();
+      let known = self.keyspaces.lock().get(name).copied();
       if let Some(number) = known {
           return Ok(Keyspace(number));
       }

@@ -14,8 +14,8 @@ edits:
     with: |-
       self.core.stop();
       // The directory is free before anybody hears that it is.
-      drop(self.core.lock.lock().unwrap_or_else(std::sync::PoisonError::into_inner).take());
+      drop(self.core.lock.lock().take());
   - item: Handle::close
     replace: |-
-      drop(self.core.lock.lock().unwrap_or_else(std::sync::PoisonError::into_inner).take());
+      drop(self.core.lock.lock().take());
     with: ""

@@ -13,9 +13,9 @@ edits:
     replace: |-
       self.commit_edit(&mut manifest, &edit).await?;
     with: |-
-      self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_string(), number);
+      self.keyspaces.lock().insert(name.to_string(), number);
       self.commit_edit(&mut manifest, &edit).await?;
   - item: Core::keyspace
     replace: |-
-      self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_string(), number);
+      self.keyspaces.lock().insert(name.to_string(), number);
     with: ""

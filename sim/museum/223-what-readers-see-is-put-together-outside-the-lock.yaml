@@ -9,11 +9,11 @@ campaign: storm run --real; storm threads
 edits:
   - item: Core::install
     replace: |-
-      let _installing = self.installing.lock().unwrap_or_else(PoisonError::into_inner);
+      let _installing = self.installing.lock();
     with: ""
   - item: Core::install
     replace: |-
       change(&mut view);
     with: |-
       change(&mut view);
-      let _installing = self.installing.lock().unwrap_or_else(PoisonError::into_inner);
+      let _installing = self.installing.lock();

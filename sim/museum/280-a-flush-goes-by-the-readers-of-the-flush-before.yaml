@@ -12,13 +12,13 @@ edits:
     replace: |-
       let horizon = core.registry.horizon(core.world.clock().now());
     with: |-
-      static KNOWN: std::sync::Mutex<std::collections::BTreeMap<usize, super::snapshot::Horizon>> =
-          std::sync::Mutex::new(std::collections::BTreeMap::new());
-      let known = KNOWN.lock().unwrap().remove(&(Arc::as_ptr(core) as usize));
+      static KNOWN: parking_lot::Mutex<std::collections::BTreeMap<usize, super::snapshot::Horizon>> =
+          parking_lot::Mutex::new(std::collections::BTreeMap::new());
+      let known = KNOWN.lock().remove(&(Arc::as_ptr(core) as usize));
       let horizon = known.unwrap_or_else(|| core.registry.horizon(core.world.clock().now()));
   - item: flush
     replace: |-
       remove_segments(core, frozen.log.number).await;
     with: |-
       remove_segments(core, frozen.log.number).await;
-      KNOWN.lock().unwrap().insert(Arc::as_ptr(core) as usize, core.registry.horizon(core.world.clock().now()));
+      KNOWN.lock().insert(Arc::as_ptr(core) as usize, core.registry.horizon(core.world.clock().now()));

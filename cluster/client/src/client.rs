@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use stormglass_metadata::Conflict;
 use stormglass_metadata::ring::has_partitioner;
 use stormglass_model::outcome::{Error, ErrorCode, Outcome};
@@ -96,7 +97,7 @@ impl Client {
         let new = || Keyspace::new(name, self.keyspace.session.is_some());
         let keyspace = match &self.transport {
             Transport::Network(shared) => {
-                let mut keyspaces = shared.keyspaces.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut keyspaces = shared.keyspaces.lock();
                 keyspaces.entry(name.to_string()).or_insert_with(new).clone()
             }
             Transport::InProcess(_) => new(),

@@ -6,9 +6,9 @@
 //! If links or processors are the limit, only the start of a step waits, because its stream would take their capacity from admitted
 //! requests. Its end is then cheaper than a longer step, whose writes go to more replicas.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_metadata::Command;
 use stormglass_world::{Instant, probe};
 
@@ -35,7 +35,7 @@ struct State {
 
 impl MovePacing {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(crate) fn note_overload(&self, now: Instant, timeout: Duration, is_disk_saturated: bool) {

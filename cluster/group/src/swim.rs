@@ -11,18 +11,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::num::{NonZeroU8, NonZeroUsize};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, Guard};
 use bytes::Bytes;
 use foca::{AccumulatingRuntime, Config, Foca, NoCustomBroadcast, PostcardCodec, Timer};
+use parking_lot::Mutex;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::SeedableRng;
 use serde::{Deserialize, Serialize};
-use stormglass_world::{Instant, Rng, probe};
-
-use stormglass_world::NodeId;
+use stormglass_world::{Instant, NodeId, Rng, probe};
 
 /// The probe interval.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -56,7 +55,7 @@ impl DownNodes {
     }
 
     pub fn set(&self, mut gone: BTreeSet<NodeId>, now: Instant) {
-        let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut heard = self.heard.lock();
         heard.retain(|_, at| *at.get_or_insert(now) + HEARD > now);
         gone.retain(|node| !heard.contains_key(node));
         if **self.load() != gone {
@@ -67,7 +66,7 @@ impl DownNodes {
 
     /// Marks `node` up after a message from it, and keeps it so: a node that was isolated gossips that all others are down.
     pub fn is_there(&self, node: NodeId) {
-        let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut heard = self.heard.lock();
         heard.insert(node, None);
         if self.has(node) {
             self.nodes.store(Arc::new(self.load().iter().copied().filter(|other| *other != node).collect()));

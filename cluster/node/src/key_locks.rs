@@ -2,8 +2,9 @@
 //! A lock exists only while a request holds it or waits for it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 
 type Lock = Arc<tokio::sync::Mutex<()>>;
@@ -29,7 +30,7 @@ impl<K: Ord + Clone> KeyLocks<K> {
         // In one order, so that no two requests wait for each other.
         keys.sort();
         let wanted = {
-            let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut all = self.0.lock();
             keys.into_iter().map(|key| (key.clone(), all.entry(key).or_default().clone())).collect()
         };
         let mut turn = Turn { locks: self, wanted, held: Vec::new() };
@@ -50,7 +51,7 @@ impl<K: Ord + Clone> KeyLocks<K> {
 impl<K: Ord> Drop for Turn<'_, K> {
     fn drop(&mut self) {
         self.held.clear();
-        let mut all = self.locks.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.locks.0.lock();
         for (key, lock) in self.wanted.drain(..) {
             // The map and this turn.
             if Arc::strong_count(&lock) == 2 {

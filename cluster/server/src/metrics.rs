@@ -15,9 +15,9 @@ mod dynamodb;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::Ordering;
-use std::sync::{Mutex, PoisonError};
 use std::time::SystemTime;
 
+use parking_lot::Mutex;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, NoLabelSet, prometheus_text};
 use prometheus_client::metrics::MetricType;
@@ -121,7 +121,7 @@ pub(crate) struct Responses {
 
 impl Responses {
     pub(crate) fn note(&self, operation: &'static str, status: u16) {
-        *self.api.lock().unwrap_or_else(PoisonError::into_inner).entry((operation, status)).or_default() += 1;
+        *self.api.lock().entry((operation, status)).or_default() += 1;
     }
 }
 
@@ -154,7 +154,7 @@ fn of_requests(vitals: &Vitals, operations: &[OperationCount], responses: &Respo
         counter(
             "http_responses",
             "HTTP responses, by OpenAPI operation and status.",
-            responses.api.lock().unwrap_or_else(PoisonError::into_inner).iter().map(response).collect(),
+            responses.api.lock().iter().map(response).collect(),
         ),
     ]
 }

@@ -4,14 +4,13 @@
 
 mod rows;
 
-use std::sync::{Mutex, PoisonError};
-
+use parking_lot::Mutex;
 use rows::number;
 
 /// Runs one experiment at a time, because the load of one would distort the times of another.
 fn rows_of(arguments: &str) -> Vec<serde_json::Value> {
     static TURN: Mutex<()> = Mutex::new(());
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = TURN.lock();
     rows::rows_of(arguments)
 }
 

@@ -6,10 +6,12 @@ use std::net::TcpStream;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 /// The program under test.
 pub(crate) const STORMGLASS: &str = env!("CARGO_BIN_EXE_stormglass");
@@ -137,7 +139,7 @@ impl Server {
         let rest = log.clone();
         thread::spawn(move || {
             for line in errors.lines().map_while(Result::ok) {
-                rest.lock().unwrap().push_str(&format!("{line}\n"));
+                rest.lock().push_str(&format!("{line}\n"));
             }
         });
         Self { child, greeting, log }
@@ -152,7 +154,7 @@ impl Server {
 
     /// Its log since it was ready.
     pub(crate) fn log(&self) -> String {
-        self.log.lock().unwrap().clone()
+        self.log.lock().clone()
     }
 
     /// Sends a signal by its name, such as `TERM`.

@@ -15,9 +15,11 @@
 //! A Clippy rule prevents the engine and the cluster from constructing an enabled [`Buggify`]; only the simulator can.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use super::{Clock, Rng, World};
 
@@ -117,7 +119,7 @@ impl Buggify {
     /// The sites that are active and were visited, and how often each fired.
     pub fn fired(&self) -> Vec<(&'static str, u64)> {
         let Some(sites) = &self.sites else { return Vec::new() };
-        let seen = sites.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let seen = sites.seen.lock();
         seen.iter().filter(|(_, site)| site.visits.is_some()).map(|(name, site)| (*name, site.fired)).collect()
     }
 
@@ -139,7 +141,7 @@ impl Sites {
         if self.is_stopped.load(Ordering::Relaxed) {
             return false;
         }
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen.lock();
         let site = seen.entry(name).or_insert_with(|| {
             let is_active = match &self.active {
                 Active::Drawn(run) => run.fork(name).chance(1, ACTIVE_ONE_IN),

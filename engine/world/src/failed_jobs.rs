@@ -2,8 +2,9 @@
 //! Jobs retry often, so each gets at most one line a minute.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::Instant;
 
@@ -16,7 +17,7 @@ pub struct FailedJobs(Mutex<BTreeMap<&'static str, Instant>>);
 impl FailedJobs {
     /// Whether to log this failure of `job`.
     pub fn should_log(&self, job: &'static str, now: Instant) -> bool {
-        let mut jobs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut jobs = self.0.lock();
         let next = jobs.entry(job).or_default();
         let is_due = now >= *next;
         if is_due {

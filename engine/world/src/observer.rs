@@ -14,8 +14,10 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 /// Whether any thread of this process has ever had an observer.
 static IS_USED: AtomicBool = AtomicBool::new(false);
@@ -92,7 +94,7 @@ pub fn probe_named(name: impl FnOnce() -> String) {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     let Some(observer) = observer() else { return };
     let name = name();
-    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut names = NAMES.lock();
     let known = names.get(name.as_str()).copied().unwrap_or_else(|| name.leak());
     names.insert(known);
     drop(names);

@@ -2,10 +2,10 @@
 //! group can reach.
 
 use std::process::ExitCode;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use stormglass_harness::campaign::{Campaign, CaseResult, Item, Record};
@@ -95,7 +95,7 @@ impl Campaign for Executions {
 
     fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
         let Counts { committed, reads, changes } = record.details()?;
-        let mut totals = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut totals = self.0.lock();
         totals.counts.committed += committed;
         totals.counts.reads += reads;
         totals.counts.changes += changes;
@@ -124,7 +124,7 @@ fn run_executions(arguments: &Consensus, json: bool) -> Result<ExitCode, Failed>
         bar.set_position(summary.runs);
     })?;
     bar.finish_and_clear();
-    let totals = executions.0.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let totals = executions.0.into_inner();
     show(&totals, (summary.runs, resumed.unwrap_or(0)), started.elapsed(), json);
     Ok(ExitCode::from(summary.exit_code()))
 }

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::process::ExitCode;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use indicatif::ProgressBar;
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::json;
 use stormglass_harness::campaign::{Campaign, CaseResult, Item, Stop};
 use stormglass_tools::crash::{self, Ending, Exploration, FileKind, Hashes, Phase, Settings, State, Trial, Violation};
@@ -64,7 +64,7 @@ pub(crate) fn crashes(arguments: &arguments::Crashes, json: bool) -> Result<Exit
     let states = CrashStates { arguments, stop: driver.stop.clone(), found: Mutex::default(), bar };
     campaign::run(&driver, &states, None, &mut |_| ())?;
     states.bar.finish_and_clear();
-    let found = states.found.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let found = states.found.into_inner();
     show(&found, started.elapsed(), driver.jobs, json);
     // A campaign that checked nothing is vacuous.
     let is_vacuous = found.hashes.is_empty() && found.trials.is_empty();
@@ -123,7 +123,7 @@ impl CrashStates<'_> {
     }
 
     fn found(&self) -> MutexGuard<'_, Found> {
-        self.found.lock().unwrap_or_else(PoisonError::into_inner)
+        self.found.lock()
     }
 
     fn count_state(&self, state: &State) -> ControlFlow<()> {

@@ -5,12 +5,13 @@ use std::fs::File;
 use std::io::{BufWriter, IsTerminal, Stdout, Write};
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use parking_lot::Mutex;
 use reports::facts::Verdict;
 use reports::load::LoadFacts;
 use reports::{RunDetail, Style};
@@ -110,7 +111,7 @@ pub(crate) fn with_progress(
     }
     let run = run.join();
     // A closed pipe is not an error.
-    let _ = printed.lock().unwrap_or_else(PoisonError::into_inner).flush();
+    let _ = printed.lock().flush();
     run.map_err(|_| Failed::environment("the run panicked; this is a bug, see the message above for the location"))
 }
 
@@ -159,7 +160,7 @@ fn show_progress(plan: &Scenario, progress: &Progress, time: &str, is_over: impl
 /// A sink that prints each event through a buffer.
 fn printing(printed: Arc<Mutex<BufWriter<Stdout>>>, json: bool) -> EventSink {
     Box::new(move |event: &Event<'_>| {
-        let mut printed = printed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut printed = printed.lock();
         let _ = match json {
             false => writeln!(printed, "{event}"),
             true => {

@@ -7,12 +7,12 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use engine::world::real::{RealWorld, wait};
 use indicatif::ProgressBar;
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use serde_json::json;
 use stormglass_harness::campaign::{Campaign, CaseResult, Item, Shard, Stop};
 use stormglass_tools::syscalls::{Exploration, Failure, Reality, Settings, Violation, explore_real};
@@ -127,7 +127,7 @@ pub(crate) fn syscalls(arguments: &Syscalls, json: bool) -> Result<ExitCode, Fai
     campaign::run(&driver, &runs, None, &mut |_| ())?;
     runs.bar.finish_and_clear();
     let _ = std::fs::remove_dir_all(&scratch);
-    let found = runs.found.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let found = runs.found.into_inner();
     show(&found, started.elapsed(), driver.jobs, json);
     match found.failure {
         Some(Failure::Environment(message)) => Err(Failed::environment(message)),
@@ -187,7 +187,7 @@ impl Campaign for TracedRuns<'_> {
 
 impl TracedRuns<'_> {
     fn found(&self) -> MutexGuard<'_, Found> {
-        self.found.lock().unwrap_or_else(PoisonError::into_inner)
+        self.found.lock()
     }
 
     fn count_state(&self) -> ControlFlow<()> {

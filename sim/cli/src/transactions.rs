@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use stormglass_harness::campaign::{Campaign, CaseResult, Item, Record};
@@ -200,7 +200,7 @@ impl Campaign for Histories {
     }
 
     fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
-        let mut found = self.found.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut found = self.found.lock();
         found.add(item.seed, record.details()?, record.outcome.unmet.first().cloned());
         Ok(())
     }
@@ -243,7 +243,7 @@ pub(crate) fn transactions(arguments: &Transactions, json: bool) -> Result<ExitC
         bar.set_message(format!("{} failed", summary.failures()));
     })?;
     bar.finish_and_clear();
-    let found = histories.found.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let found = histories.found.into_inner();
     show(&found, resumed.unwrap_or(0), started.elapsed(), driver.jobs, json);
     Ok(ExitCode::from(u8::from(!found.failures.is_empty() || found.vacuous().is_some())))
 }

@@ -7,8 +7,8 @@
 use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::process::ExitStatusExt;
 use std::process::{Child, ExitCode, Stdio};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use rustix::process::Signal;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -117,7 +117,7 @@ impl Workers {
     }
 
     fn delegate(&self, job: &Job, on_replay: &dyn Fn(String)) -> io::Result<Completion<Value>> {
-        let idle = || self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let idle = || self.idle.lock();
         let start = || watchdog::child().arg("worker").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let mut reused = idle().pop();
         let mut is_retry = false;
@@ -154,7 +154,7 @@ fn exchange(worker: &mut Child, job: &Job, on_replay: &dyn Fn(String)) -> Option
 impl Drop for Workers {
     /// Waiting closes a worker's input, and adds its CPU time to what this process reports.
     fn drop(&mut self) {
-        for worker in self.idle.get_mut().unwrap_or_else(PoisonError::into_inner) {
+        for worker in self.idle.get_mut() {
             let _ = worker.wait();
         }
     }

@@ -2,10 +2,11 @@
 //! The connection between an application and the node is not simulated.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use engine::world::{TaskHandle, Tasks, World};
+use parking_lot::Mutex;
 use stormglass_dynamodb::store::NodeStore;
 use stormglass_dynamodb::{Endpoint, Error, Response};
 use stormglass_node::access::Credential;
@@ -36,7 +37,7 @@ impl Endpoints {
         let task = {
             let serving = self.stage.serving();
             let (id, node) = serving.get(choice.checked_rem(serving.len() as u64)? as usize)?;
-            let endpoint = self.by_node.lock().unwrap_or_else(PoisonError::into_inner).entry(*id).or_default().clone();
+            let endpoint = self.by_node.lock().entry(*id).or_default().clone();
             node.world().tasks().spawn("dynamodb request", work(endpoint, Node::clone(node)))
         };
         tokio::select! {

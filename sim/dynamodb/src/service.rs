@@ -8,11 +8,12 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::{Value as Json, json};
 use stormglass_dynamodb::ErrorKind;
 use stormglass_runner::scenario::Scenario;
@@ -68,7 +69,7 @@ impl Service {
     }
 
     fn worlds(&self) -> MutexGuard<'_, BTreeMap<String, Handle>> {
-        self.worlds.lock().unwrap_or_else(PoisonError::into_inner)
+        self.worlds.lock()
     }
 
     fn spawn(&self, plan: Plan) -> Handle {
@@ -138,7 +139,7 @@ impl Service {
 
     /// The findings so far.
     pub fn report(&self) -> MutexGuard<'_, Report> {
-        self.report.lock().unwrap_or_else(PoisonError::into_inner)
+        self.report.lock()
     }
 
     /// Whether a simulation has ended by itself.

@@ -5,9 +5,10 @@
 //! ```
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value as Json;
 use stormglass_dynamodb::store::Store;
 use stormglass_dynamodb::{Endpoint, Error};
@@ -100,7 +101,7 @@ impl Session {
     }
 
     fn injector(&self) -> MutexGuard<'_, Injector> {
-        self.injector.lock().unwrap_or_else(PoisonError::into_inner)
+        self.injector.lock()
     }
 
     pub(crate) fn begin(&mut self, plan: Plan) {

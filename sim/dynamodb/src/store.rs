@@ -3,11 +3,12 @@
 //! Faults that only change the answer are in `session`.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_dynamodb::Error;
 use stormglass_dynamodb::store::{
     Address, Cut, Effect, NodeStore, Page, Pending, Range, Returned, Store, Stored, Token, Transacted, Write,
@@ -36,7 +37,7 @@ fn position(range: &Range<'_>, key: &Bytes, item: &[u8]) -> Option<Bytes> {
 
 impl FaultyStore {
     fn injector(&self) -> MutexGuard<'_, Injector> {
-        self.injector.lock().unwrap_or_else(PoisonError::into_inner)
+        self.injector.lock()
     }
 
     /// Admits writes, and returns what their keys have before them.

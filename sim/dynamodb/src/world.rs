@@ -7,10 +7,11 @@
 //!
 //! The search is ordinary code on this thread: to run the test, it answers the plugin's call and serves requests until the next.
 
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use stormglass_dynamodb::{Error, ErrorKind};
@@ -116,7 +117,7 @@ impl World {
                 reply(answer, self.execute(control));
                 continue;
             };
-            let report = || report.lock().unwrap_or_else(PoisonError::into_inner);
+            let report = || report.lock();
             report().begin(test.name.clone());
             let mut bench = PluginBench { world: &mut self, waiting: Some(answer), runs: 0 };
             let result = bench.search(&test, options, &mut experience).map(|result| {

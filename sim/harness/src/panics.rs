@@ -11,7 +11,9 @@
 use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::panic::{self, PanicHookInfo};
-use std::sync::{Arc, Mutex, Once, PoisonError};
+use std::sync::{Arc, Once};
+
+use parking_lot::Mutex;
 
 use crate::isolation::Progress;
 
@@ -75,7 +77,7 @@ impl PanicSlot {
 
     /// The recorded panic, or else the caught one, without its location.
     pub fn take(&self, caught: &(dyn Any + Send)) -> Panic {
-        let recorded = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let recorded = self.0.lock().take();
         recorded
             .unwrap_or_else(|| Panic { location: UNKNOWN_LOCATION.to_string(), message: message(caught).to_string() })
     }
@@ -86,7 +88,7 @@ fn install() {
     panic::set_hook(Box::new(move |panic| {
         let watched = WATCHED.with_borrow(Clone::clone);
         if let Some(slot) = &watched {
-            slot.0.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(|| described(panic));
+            slot.0.lock().get_or_insert_with(|| described(panic));
         }
         let progress = PROGRESS.try_with(|progress| progress.borrow().clone()).ok().flatten();
         if let Some(progress) = &progress {

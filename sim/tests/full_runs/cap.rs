@@ -1,8 +1,7 @@
 //! The runs behind the CAP report give the same results with any number of jobs, and count each stale read once.
 
-use std::sync::{Mutex, PoisonError};
-
 use cluster::coordinator::Level;
+use parking_lot::Mutex;
 use reports::cap::CapRun;
 use sim::cap::{Case, Condition, Done, Keys, Settings, survey_cases};
 
@@ -17,10 +16,10 @@ fn jobs_change_no_result_and_what_is_done_is_not_done_again() {
     let cells = [Condition::None, Condition::Flapping].map(at_level_one);
     let heard = Mutex::new(Done::new());
     let hear = |cell: usize, run: u64, measured: &CapRun| {
-        heard.lock().unwrap_or_else(PoisonError::into_inner).insert((cells[cell].to_string(), run), measured.clone());
+        heard.lock().insert((cells[cell].to_string(), run), measured.clone());
     };
     let one = survey_cases(&cells, &SETTINGS, 2, 1, &Done::new(), &hear);
-    let done = heard.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let done = heard.into_inner();
     assert_eq!((one.len(), one[0].len(), done.len()), (2, 2, 4));
     let nothing = |cell: usize, run: u64, _: &CapRun| panic!("{cell} {run} was repeated");
     assert_eq!(survey_cases(&cells, &SETTINGS, 2, 2, &done, &nothing), one);

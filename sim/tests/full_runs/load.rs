@@ -2,10 +2,12 @@
 //! The small system stands for a user's own.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use reports::facts::{Held, Verdict};
 use stormglass_harness::load::LoadCheck;
 use stormglass_harness::{Error, Host, Model, NodeId, Operation, Reply, Request, Simulation, System, Workload};
@@ -47,26 +49,26 @@ impl Node {
     async fn receive(self: Arc<Self>) {
         loop {
             let (from, frame) = self.host.recv().await;
-            self.last_heard.lock().unwrap().insert(from, self.host.now());
+            self.last_heard.lock().insert(from, self.host.now());
             let number: [u8; 8] = frame[..8].try_into().unwrap();
             if frame.len() > number.len() {
                 self.host.send(from, number.to_vec());
-            } else if let Some(peers) = self.open.lock().unwrap().get_mut(&u64::from_le_bytes(number)) {
+            } else if let Some(peers) = self.open.lock().get_mut(&u64::from_le_bytes(number)) {
                 peers.push(from);
             }
         }
     }
 
     fn is_complete(&self, number: u64, is_careful: bool) -> bool {
-        let peers = &self.open.lock().unwrap()[&number];
+        let peers = &self.open.lock()[&number];
         let is_settled =
             |(peer, at): (&NodeId, &_)| peers.contains(peer) || self.host.now().saturating_since(*at) > 50 * POLL;
-        !peers.is_empty() && (is_careful || self.last_heard.lock().unwrap().iter().all(is_settled))
+        !peers.is_empty() && (is_careful || self.last_heard.lock().iter().all(is_settled))
     }
 
     async fn relay(self: Arc<Self>, is_careful: bool) {
         let number = self.requests.fetch_add(1, Relaxed);
-        self.open.lock().unwrap().insert(number, Vec::new());
+        self.open.lock().insert(number, Vec::new());
         let _buffer = std::hint::black_box(vec![0_u8; 16 << 10]);
         for polls in (0..).take_while(|_| !self.is_complete(number, is_careful)) {
             if polls % if is_careful { 100 } else { 15 } == 0 {
@@ -76,7 +78,7 @@ impl Node {
             }
             self.host.sleep(POLL).await;
         }
-        self.open.lock().unwrap().remove(&number);
+        self.open.lock().remove(&number);
     }
 }
 
@@ -87,14 +89,14 @@ impl<const IS_CAREFUL: bool> Workload<Relay<IS_CAREFUL>> for Values {
     const MODEL: Model = Model::Register;
 
     async fn invoke(&self, node: &Arc<Node>, operation: Operation) -> Result<Reply, Error> {
-        if IS_CAREFUL && node.open.lock().unwrap().len() >= 8 {
+        if IS_CAREFUL && node.open.lock().len() >= 8 {
             return Err(Error::not_applied("overloaded"));
         }
         let reply = if let Request::Write(value) = operation.request {
-            self.0.lock().unwrap().insert(operation.key, value);
+            self.0.lock().insert(operation.key, value);
             Reply::Done
         } else {
-            Reply::Value(self.0.lock().unwrap().get(&operation.key).copied())
+            Reply::Value(self.0.lock().get(&operation.key).copied())
         };
         engine::world::TaskHandle::join(node.host.spawn(node.clone().relay(IS_CAREFUL))).await.unwrap();
         Ok(reply)

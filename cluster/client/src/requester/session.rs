@@ -6,9 +6,10 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use stormglass_model::versioning::Stamp;
 
 /// The number of recent keys that are always tracked. Older ones are evicted a generation at a time.
@@ -20,12 +21,12 @@ pub(crate) struct Session(Arc<Mutex<Versions>>);
 
 impl Session {
     pub(super) fn note(&self, key: &Bytes, version: Option<Stamp>) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).note(key, version);
+        self.0.lock().note(key, version);
     }
 
     /// The newest version that was seen of a key.
     pub(super) fn token(&self, key: &Bytes) -> Option<Stamp> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).token(key)
+        self.0.lock().token(key)
     }
 }
 
@@ -56,8 +57,9 @@ impl Versions {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use stormglass_world::NodeId;
+
+    use super::*;
 
     #[test]
     fn the_newest_version_is_kept_and_memory_is_bounded() {

@@ -4,7 +4,8 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::error::Failed;
 
@@ -22,7 +23,7 @@ impl LineFile {
     /// The caller must stop after an error: missing lines would be blamed on the database.
     pub(super) fn append(&self, mut line: String) -> Result<(), Failed> {
         line.push('\n');
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.file.lock();
         file.write_all(line.as_bytes()).map_err(|error| failed(&self.path, &error))
     }
 }

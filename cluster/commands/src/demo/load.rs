@@ -9,7 +9,7 @@
 //! Each node has one reader and one writer, each with one request in flight, so an unresponsive node gets fewer requests.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -115,7 +115,7 @@ async fn run(demo: Arc<Demo>, node: NodeId, is_write: bool) {
             }
             None => false,
         };
-        let mut strips = demo.strips.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut strips = demo.strips.lock();
         strips.0.entry((node, is_write)).or_default().note(is_ok, began, demo.cluster.age());
     }
 }

@@ -20,10 +20,11 @@ mod walkthrough;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use parking_lot::Mutex;
 use serde_json::{Map, json};
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
@@ -76,7 +77,7 @@ struct Demo {
 impl Demo {
     /// Changes, or reads, the steps that the page shows.
     fn tell(&self, change: impl FnOnce(&mut Vec<Step>)) {
-        change(&mut self.steps.lock().unwrap_or_else(PoisonError::into_inner));
+        change(&mut self.steps.lock());
     }
 }
 

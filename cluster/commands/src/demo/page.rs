@@ -129,7 +129,7 @@ fn answer(status: StatusCode, body: &Value) -> Response {
 async fn state(State(demo): State<Arc<Demo>>) -> Response {
     let now = demo.cluster.age();
     let nodes = demo.cluster.nodes();
-    let mut strips = demo.strips.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    let mut strips = demo.strips.lock();
     let node = |seen: &super::cluster::NodeView| {
         let reads = strips.text(seen.node, false, now);
         let writes = strips.text(seen.node, true, now);

@@ -7,10 +7,10 @@
 //! There are no retries and no session guarantees, so reads at ONE can go back in time. Showing that is the purpose.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use serde::Serialize;
 use stormglass_node::client::{Client, Detailed, Written};
 use stormglass_node::coordinator::{ConsistencyReport, FailureKind, Level};
@@ -105,7 +105,7 @@ pub(super) async fn ask_once(address: &str, ledger: &Mutex<Ledger>, asked: &Aske
 
 /// Sends a request, and compares the result with the writes acknowledged earlier.
 pub(super) async fn ask(client: &Client, ledger: &Mutex<Ledger>, asked: &Asked) -> Answer {
-    let ledger = || ledger.lock().unwrap_or_else(PoisonError::into_inner);
+    let ledger = || ledger.lock();
     let began = Instant::now();
     let key = asked.key.clone();
     if let Some(value) = asked.value.clone() {

@@ -8,13 +8,14 @@
 //! A document written during a query may or may not match. The expected result is known for all others.
 
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use clap::Args;
 use engine::world::Rng;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_node::client::{Client, Row};
 use stormglass_node::documents::IndexDefinition;
 use stormglass_node::metadata::{Command, Conflict, Keyspace, Kind, Request};
@@ -93,7 +94,7 @@ struct Shared {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 impl Shared {

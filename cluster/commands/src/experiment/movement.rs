@@ -8,13 +8,14 @@
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use clap::Args;
 use engine::world::Rng;
+use parking_lot::Mutex;
 use stormglass_node::coordinator::Level;
 use stormglass_node::metadata::{Balance, Command, Metadata, Request};
 use stormglass_node::world::NodeId;
@@ -86,12 +87,12 @@ struct ClientResults {
 
 impl Shared {
     fn address(&self, turn: usize) -> String {
-        let asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
+        let asked = self.asked.lock();
         self.addresses[&asked[turn % asked.len()]].clone()
     }
 
     fn seen(&self) -> ClientResults {
-        std::mem::take(&mut *self.seen.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.seen.lock())
     }
 }
 
@@ -151,7 +152,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
         }
         if let Some(node) = leaves {
             change(Command::DrainNode { node: NodeId(node) }).await?;
-            shared.asked.lock().unwrap_or_else(PoisonError::into_inner).retain(|asked| *asked != NodeId(node));
+            shared.asked.lock().retain(|asked| *asked != NodeId(node));
         }
         let started = Instant::now();
         drop(shared.seen());
@@ -170,7 +171,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
         if let Some(node) = leaves {
             change(Command::RemoveNode { node: NodeId(node) }).await?;
         }
-        shared.asked.lock().unwrap_or_else(PoisonError::into_inner).extend(joins.iter().map(|node| NodeId(*node)));
+        shared.asked.lock().extend(joins.iter().map(|node| NodeId(*node)));
     }
     shared.is_over.store(true, Ordering::Release);
     for writer in writers {
@@ -291,7 +292,7 @@ async fn write(client: u64, value_bytes: u64, seed: u64, shared: Arc<Shared>) ->
             };
             let took = started.elapsed();
             {
-                let mut seen = shared.seen.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut seen = shared.seen.lock();
                 seen.requests += 1;
                 seen.missing += missing;
                 if succeeded {

@@ -100,7 +100,7 @@ pub(crate) async fn indexes(command: &Indexes, json: bool) -> Result<ExitCode, F
                 let entry = admin(&of.asked).await?.create_unique_index(&keyspace, &name, on).await?;
                 print_entry(&format!("created unique index `{name}` on keyspace `{keyspace}`"), entry, json)
             } else {
-                change(Command::CreateIndex { keyspace, name, on: on }, &of.asked, json).await?
+                change(Command::CreateIndex { keyspace, name, on }, &of.asked, json).await?
             };
             if !no_wait {
                 built(of, json).await?;

@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use engine::world::World;
 use engine::world::real::RealWorld;
+use parking_lot::Mutex;
 use stormglass_node::config::ServeConfig;
 use stormglass_node::world::real::{Ending, Guard, NetworkEvent, RealClusterWorld, TcpNetwork, TcpSettings};
 use stormglass_node::world::{NodeId, Peer};
@@ -93,7 +94,7 @@ impl EndingLog {
         // A stranger's failure to authenticate is in the audit log, which limits its rate.
         let is_distrusted_node = matches!(event.peer, Some(Peer::Node(_))) && event.ending.is_unauthenticated();
         if matches!(event.ending, Ending::TooManyConnections) {
-            let mut last = self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut last = self.last_refusal.lock();
             if last.is_none_or(|last| last.elapsed() >= REFUSAL_LOG_INTERVAL) {
                 *last = Some(Instant::now());
                 tracing::warn!("{event}; this is logged once a minute");
@@ -101,7 +102,7 @@ impl EndingLog {
         } else if is_distrusted_node || !matches!(event.ending, Ending::Closed | Ending::InputOutput(_)) {
             let text = event.to_string();
             if let Some(Peer::Node(node)) = event.peer {
-                let mut all = self.last_of_node.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut all = self.last_of_node.lock();
                 if all.get(&node).is_some_and(|(last, at)| *last == text && at.elapsed() < REFUSAL_LOG_INTERVAL) {
                     return;
                 }

@@ -22,8 +22,9 @@ mod update_table;
 mod write;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde_json::{Map, Value as Json};
 use stormglass_node::access::Need;
 
@@ -117,7 +118,7 @@ impl Call<'_> {
     }
 
     fn known_table(self, name: &str) -> Result<Option<Arc<Table>>> {
-        let mut tables = self.shared.tables.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tables = self.shared.tables.lock();
         let Some(definition) = self.store.table(name) else {
             tables.remove(name);
             return Ok(None);

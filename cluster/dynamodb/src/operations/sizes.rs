@@ -4,9 +4,9 @@
 //! each table, and again after the table was described. The local mode reads it during the request.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_node::limits::MAX_SCAN_ROWS;
 
 use super::Call;
@@ -46,7 +46,7 @@ struct Estimate {
 
 impl Estimates {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Estimate>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -12,9 +12,9 @@ mod marks;
 mod runs;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 pub use self::marks::Marks;
@@ -53,11 +53,11 @@ pub struct Comparison {
 
 impl Witness {
     pub fn marks(&self) -> MutexGuard<'_, Marks> {
-        self.marks.lock().unwrap_or_else(PoisonError::into_inner)
+        self.marks.lock()
     }
 
     pub fn own(&self) -> MutexGuard<'_, Comparison> {
-        self.own.lock().unwrap_or_else(PoisonError::into_inner)
+        self.own.lock()
     }
 
     /// Notes that `node` has acknowledged writes up to `mark`.

@@ -11,10 +11,11 @@ mod job;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::backup::Checkpoint;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_metadata::ring::Placement;
 use stormglass_world::{AnyWorld, Clock, Disk, DiskError, DiskErrorKind, Instant, Tasks, World};
 use tokio::sync::RwLock;
@@ -162,7 +163,7 @@ impl Backups {
     }
 
     fn backups(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// The bytes done and the total of the running backup.

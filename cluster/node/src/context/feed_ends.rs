@@ -3,9 +3,9 @@
 //! The own replica gets every new head, and so serves as the notice of a change. It may miss one, so an end is trusted only briefly.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::Instant;
 
 use crate::versioning::Stamp;
@@ -40,7 +40,7 @@ struct Seen {
 
 impl FeedEnds {
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// `None` if the caller must read the head.

@@ -6,9 +6,10 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use stormglass_world::{Clock, Instant, World};
 
 use super::NodeContext;
@@ -125,7 +126,7 @@ impl Coordinators {
         (keyspace, replication): (u32, usize),
     ) -> Result<Arc<Coordinator>, Error> {
         let epoch = base.placement().epoch();
-        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.cached.lock();
         if let Some(found) = cached.get_mut(&keyspace).filter(|found| found.coordinator.placement().epoch() == epoch)
             && (Arc::ptr_eq(&found.catalog, &catalog)
                 || definition(&found.catalog, keyspace) == definition(&catalog, keyspace))

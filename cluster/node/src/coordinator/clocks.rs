@@ -6,7 +6,6 @@
 //!   disagrees with the majority   rejected, not applied        ─▶ probe all other nodes, then decide
 //! ```
 
-use std::sync::PoisonError;
 use std::time::Duration;
 
 use stormglass_world::{Clock, Instant, WallTime, World};
@@ -205,7 +204,7 @@ impl Coordinator {
 
     /// Calls `function` with the samples taken since the wall clock last jumped, the monotonic time and the guarded time.
     fn with_watch<T>(&self, function: impl FnOnce(&mut ClockWatch, Instant, WallTime) -> T) -> T {
-        let mut watch = self.watch.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut watch = self.watch.lock();
         self.replica.time().with(self.world.clock(), |guard, now, readings| {
             watch.note_jump(guard.jumped());
             function(&mut watch, now, readings.guarded)

@@ -12,10 +12,10 @@
 mod explore;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use super::scan::{Listed, Listing, Merged, NodePage, Registers};
@@ -61,7 +61,7 @@ pub(super) struct DeadRun {
 
 impl DeadRuns {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<ScanStart, DeadRun>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -41,10 +41,11 @@ mod write;
 
 use std::borrow::Cow;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use stormglass_world::{AnyClusterWorld, Clock, Instant, World};
 
 use crate::data_model::DataModel;
@@ -201,8 +202,7 @@ impl Coordinator {
     pub(crate) fn in_epoch_of(&self, placement: Arc<Placement>) -> Self {
         let mut next = self.clone();
         if placement.members().len() != self.placement.members().len() {
-            let watch =
-                self.watch.lock().unwrap_or_else(PoisonError::into_inner).with_peers(placement.members().len() - 1);
+            let watch = self.watch.lock().with_peers(placement.members().len() - 1);
             next.watch = Arc::new(Mutex::new(watch));
         }
         next.replica = self.replica.placed_by(placement.clone());

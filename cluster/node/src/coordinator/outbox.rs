@@ -9,11 +9,12 @@
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use stormglass_model::versioning::digests::{KnownValues, VALUE_BYTES_MIN, elide};
 use stormglass_world::{Clock, Delivery, Instant, Lane, World, linger, probe};
 
@@ -266,7 +267,7 @@ impl Outbox {
     }
 
     fn enqueue(self: &Arc<Self>, number: u64, to: &[NodeId], request: &ReplicaRequest, deadline: Instant) {
-        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waiting = self.waiting.lock();
         let is_first = waiting.by_replica.is_empty();
         waiting.last_deadline = waiting.last_deadline.max(deadline);
         to.iter().for_each(|node| waiting.by_replica.entry(*node).or_default().push((number, request.clone())));
@@ -288,7 +289,7 @@ impl Outbox {
     async fn flush(self: Arc<Self>) {
         let world = self.replica.world();
         self.gather().await;
-        let mut waiting = std::mem::take(&mut *self.waiting.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut waiting = std::mem::take(&mut *self.waiting.lock());
         let own = waiting.by_replica.remove(&self.node);
         let lifetime = waiting.last_deadline.saturating_since(world.clock().now());
         for (node, mut writes) in waiting.by_replica {

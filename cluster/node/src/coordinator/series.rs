@@ -2,7 +2,6 @@
 //! `system/0/series` holds the first series that is free.
 
 use std::ops::Range;
-use std::sync::PoisonError;
 
 use engine::Db;
 use stormglass_world::{AnyClusterWorld, World, probe};
@@ -33,7 +32,7 @@ pub(crate) async fn forget_series(db: &Db) {
 impl Coordinator {
     /// Reserves further series if few are left.
     pub(crate) async fn replenish_series(&self) {
-        let lock = || self.clock.lock().unwrap_or_else(PoisonError::into_inner);
+        let lock = || self.clock.lock();
         let series = lock().series();
         let end = series.start + RESERVED;
         if end > series.end && store_system_record(self.replica.db(), NAME, &end.to_be_bytes()).await.is_ok() {

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use prost::Message;
 use stormglass_world::{Clock, Instant, World, probe};
 
@@ -54,7 +54,7 @@ impl Round {
     }
 
     fn admit(&self, shard: u16) -> bool {
-        let mut admitted = self.admitted.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut admitted = self.admitted.lock();
         if admitted.len() < SHARDS_AT_ONCE {
             admitted.insert(shard);
         }

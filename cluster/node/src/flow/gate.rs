@@ -9,9 +9,9 @@
 //! While some are refused anyway, those that have just arrived go first, because they have most of their time left.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::{Clock, Instant, probe};
 use tokio::sync::oneshot;
 
@@ -187,11 +187,11 @@ pub(crate) struct Pass<'g> {
 
 impl Gate {
     fn classes(&self) -> MutexGuard<'_, BTreeMap<u64, Class>> {
-        self.classes.lock().unwrap_or_else(PoisonError::into_inner)
+        self.classes.lock()
     }
 
     fn distance(&self) -> MutexGuard<'_, Distance> {
-        self.distance.lock().unwrap_or_else(PoisonError::into_inner)
+        self.distance.lock()
     }
 
     /// Notes how long a majority has just taken to answer a probe, and how long it takes to sync.

@@ -27,7 +27,9 @@ mod throughput;
 mod window;
 mod working;
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 pub(crate) use self::backlog::Backlogs;
 pub(crate) use self::budgets::{Budgets, ReadBudget};

@@ -15,10 +15,11 @@
 //! in memory, where it costs the disk nothing, and asks again.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::world::{Instant, probe};
+use parking_lot::Mutex;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Refusal, Slot, Slots};
@@ -154,7 +155,7 @@ impl Load {
 
     /// Admits a write, unless the disk is overloaded and the write is outside the admitted share.
     pub(crate) fn take(&self, stamp: Stamp, now: Instant) -> Result<Taken, Refusal> {
-        let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut share = self.share.lock();
         let taken = share.taken(now);
         if lot(stamp) >= taken && share.defers(now) {
             return Err(deferral());
@@ -175,14 +176,14 @@ impl Load {
 
     /// Fails if [`take`](Self::take) would defer this write.
     pub(crate) fn check_deferral(&self, stamp: Stamp, now: Instant) -> Result<(), Refusal> {
-        let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut share = self.share.lock();
         if lot(stamp) >= share.taken(now) && share.defers(now) { Err(deferral()) } else { Ok(()) }
     }
 
     /// Refuses hints while writes are turned away. Each shed write returns as a hint, and would displace a client's write, which
     /// would return as a hint too.
     pub(crate) fn admit_hints(&self, now: Instant) -> Result<(), Refusal> {
-        match now < self.share.lock().unwrap_or_else(PoisonError::into_inner).congestion.until {
+        match now < self.share.lock().congestion.until {
             true => Err(Refusal::definite("the replica's disk is overloaded, and takes hints later")),
             false => Ok(()),
         }
@@ -191,7 +192,7 @@ impl Load {
     /// Like [`take`](Self::take), for a prepare. All prepares of one key count once towards [`QUEUE_LEAST`].
     pub(crate) fn take_prepare(&self, key: &[u8], stamp: Stamp, now: Instant) -> Result<Taken, Refusal> {
         let (mut taken, key_hash) = (self.take(stamp, now)?, xxh3_64(key));
-        self.share.lock().unwrap_or_else(PoisonError::into_inner).prepares.add(key_hash);
+        self.share.lock().prepares.add(key_hash);
         taken.prepare = Some(key_hash);
         Ok(taken)
     }
@@ -201,7 +202,7 @@ impl Taken {
     /// Marks the write as stored.
     pub(crate) fn done(mut self, now: Instant, sync_floor: Duration) {
         self.is_done = true;
-        let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut share = self.share.lock();
         share.end(self.prepare);
         share.stored.count(now);
         share.sync_floor = sync_floor;
@@ -214,7 +215,7 @@ impl Taken {
 impl Drop for Taken {
     fn drop(&mut self) {
         if !self.is_done {
-            self.share.lock().unwrap_or_else(PoisonError::into_inner).end(self.prepare);
+            self.share.lock().end(self.prepare);
         }
     }
 }
@@ -327,7 +328,7 @@ mod tests {
         let (mut waiting, mut group, mut done_at) = (Vec::new(), Vec::new(), 0);
         let mut stored = Vec::new();
         // The disk was quick once.
-        load.share.lock().unwrap().quickest.note(Instant::default(), Duration::ZERO);
+        load.share.lock().quickest.note(Instant::default(), Duration::ZERO);
         for now in (0..20_000_000).step_by(1_000_000 / asked_a_second as usize) {
             while !group.is_empty() && done_at <= now {
                 for (began, taken) in std::mem::take(&mut group) {

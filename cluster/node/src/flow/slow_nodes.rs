@@ -4,10 +4,11 @@
 //! quorum. `workers/slow_nodes.rs` does the asking.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use stormglass_world::Instant;
 use tokio::sync::Notify;
 
@@ -50,28 +51,28 @@ impl SlowNodes {
     }
 
     pub(crate) fn note_slow_request(&self, now: Instant) {
-        *self.clients_affected_until.lock().unwrap_or_else(PoisonError::into_inner) = now + SLOW_REQUEST_LIFETIME;
+        *self.clients_affected_until.lock() = now + SLOW_REQUEST_LIFETIME;
         self.bell.notify_one();
     }
 
     pub(crate) fn note_slow_metadata_request(&self, now: Instant) {
-        *self.metadata_affected_until.lock().unwrap_or_else(PoisonError::into_inner) = now + SLOW_REQUEST_LIFETIME;
+        *self.metadata_affected_until.lock() = now + SLOW_REQUEST_LIFETIME;
         self.note_slow_request(now);
     }
 
     /// Whether metadata requests are slow on this node, or a peer finds their leader slow.
     pub(crate) fn suspects_leader(&self, leader: NodeId, now: Instant) -> bool {
-        let until = *self.metadata_affected_until.lock().unwrap_or_else(PoisonError::into_inner);
+        let until = *self.metadata_affected_until.lock();
         now < until || !self.reporters(leader, now).is_empty()
     }
 
     pub(crate) fn are_clients_affected(&self, now: Instant) -> bool {
-        now < *self.clients_affected_until.lock().unwrap_or_else(PoisonError::into_inner)
+        now < *self.clients_affected_until.lock()
     }
 
     /// Records the nodes that a peer finds slow.
     pub(crate) fn hear(&self, from: NodeId, slow: &[u32], now: Instant) {
-        self.reports.lock().unwrap_or_else(PoisonError::into_inner).insert(from, (now, slow.to_vec()));
+        self.reports.lock().insert(from, (now, slow.to_vec()));
         if !slow.is_empty() {
             self.bell.notify_one();
         }
@@ -79,7 +80,7 @@ impl SlowNodes {
 
     /// The peers that currently find a node slow.
     pub(crate) fn reporters(&self, node: NodeId, now: Instant) -> Vec<NodeId> {
-        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reports = self.reports.lock();
         reports.retain(|_, (at, _)| now.saturating_since(*at) < REPORT_LIFETIME);
         reports.iter().filter(|(_, (_, slow))| slow.contains(&node.0.into())).map(|(peer, _)| *peer).collect()
     }

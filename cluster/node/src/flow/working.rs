@@ -2,7 +2,9 @@
 //! An inquiry about one of them tells its sender to keep waiting.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::world::NodeId;
 
@@ -19,7 +21,7 @@ pub(crate) struct InProgress {
 
 impl Working {
     fn lock(&self) -> MutexGuard<'_, BTreeSet<(NodeId, u64)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(crate) fn begin(self: &Arc<Self>, from: NodeId, numbers: Vec<u64>) -> InProgress {

@@ -9,10 +9,11 @@
 
 use std::collections::{BTreeSet, VecDeque};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::QuarantinedBlock;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::{Clock, Limit, Rng, Tasks, World};
 
 use crate::context::NodeContext;
@@ -113,7 +114,7 @@ impl Maintenance {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     fn log(&self, reason: String) {

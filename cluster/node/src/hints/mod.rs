@@ -18,10 +18,10 @@ mod handoff;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use engine::{Batch, Db, ScanLimits};
+use parking_lot::{Mutex, MutexGuard};
 use prost::Message;
 use stormglass_world::{Limit, probe};
 use tokio::sync::Notify;
@@ -111,7 +111,7 @@ impl Hint {
 
 impl Hints {
     fn lock(&self) -> MutexGuard<'_, Queues> {
-        self.queues.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queues.lock()
     }
 
     /// Sets the quota per target node.

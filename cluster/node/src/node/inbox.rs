@@ -5,9 +5,10 @@
 //!   replica reply ───▶ the pending exchange           metadata group message ──▶ the group's inbox
 //! ```
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use stormglass_group::Group;
 use stormglass_world::{Delivery, Lane, Tasks, World, probe};
 
@@ -61,11 +62,11 @@ impl Inbox {
     }
 
     fn is_first_from(&self, node: NodeId, request: u64) -> bool {
-        self.forwarded.lock().unwrap_or_else(PoisonError::into_inner).is_first(node, request)
+        self.forwarded.lock().is_first(node, request)
     }
 
     fn receive_from_client(&self, client: ClientId, header: Header, message: Message, held: Reservation) {
-        let mut duplicates = self.client_requests.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut duplicates = self.client_requests.lock();
         let is_first = duplicates.is_first(client, header.request);
         drop(duplicates);
         if !is_first {

@@ -2,10 +2,11 @@
 //! The futures are boxed, so that the crate that awaits one does not compile it again.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex};
 
 use engine::{Db, Recovery};
+use parking_lot::Mutex;
 use stormglass_group::upgrade::fixed_ring;
 use stormglass_group::{ConfiguredNodes, Group};
 use stormglass_world::any::BoxFuture;

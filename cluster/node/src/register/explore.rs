@@ -7,8 +7,6 @@
 //! That covers acknowledged writes and every read. A proposal may arrive anywhere at any later time, any row may be repaired onto any
 //! replica, and a proposer may stop for good. Each rule is also left out in turn, which must yield a counterexample.
 
-use std::collections::{BTreeSet, VecDeque};
-
 use stormglass_model::versioning::Stamp;
 use stormglass_world::NodeId;
 use stormglass_world::search::search;

@@ -9,11 +9,12 @@
 
 use std::any::Any;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use engine::world::{Clock, Limit, World, probe};
 use engine::{Direction, IterateOptions, ScanPage, Sequence};
+use parking_lot::Mutex;
 
 use super::keys::PREFIX_BYTES;
 use super::{PAGE_BYTES, Replica, engine_key, keys_of};
@@ -171,7 +172,7 @@ impl Replica {
                 picked?;
             }
         }
-        let Page { rows, complete_until, mut cost, .. } = page.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let Page { rows, complete_until, mut cost, .. } = page.into_inner();
         cost.sent = rows.len() as u64;
         let rows = rows.into_iter().map(|(key, (row, _))| ReplicaRow { key, row }).collect();
         let complete_until = complete_until.unwrap_or_default();
@@ -186,7 +187,7 @@ impl Replica {
         mut picker: Picker<'_>,
         page: &Mutex<Page>,
     ) -> Result<(), Refusal> {
-        let lock_page = || page.lock().unwrap_or_else(PoisonError::into_inner);
+        let lock_page = || page.lock();
         for (key, row, stamp) in self.marks_around(partition, &selection.from).await? {
             picker.pick(&key, stamp, true);
             lock_page().add(key, row, false);

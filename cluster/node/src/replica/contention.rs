@@ -9,8 +9,9 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::sync::futures::OwnedNotified;
 use xxhash_rust::xxh3::xxh3_64;
@@ -77,7 +78,7 @@ impl Writes {
 
 impl<'c> Contender<'c> {
     fn lock(&self) -> MutexGuard<'c, BTreeMap<u64, Writes>> {
-        self.stripe.lock().unwrap_or_else(PoisonError::into_inner)
+        self.stripe.lock()
     }
 
     /// Takes the key's turn. If another write has it or is newer, returns what to await before reading the row again.
@@ -151,6 +152,6 @@ mod tests {
         drop(newer);
         assert!(is_ready(wait) && older.take_turn().is_ok());
         drop(older);
-        assert!(contention.0[0].lock().unwrap().is_empty());
+        assert!(contention.0[0].lock().is_empty());
     }
 }

@@ -3,7 +3,9 @@
 //! A request can outlast the drop or truncation of its keyspace. It must not take the missing row for a key that was never written.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
+
+use parking_lot::RwLock;
 
 use crate::flow::Refusal;
 
@@ -13,12 +15,12 @@ pub(crate) struct DroppedIds(Arc<RwLock<BTreeSet<u32>>>);
 
 impl DroppedIds {
     pub(crate) fn insert(&self, keyspace: u32) {
-        self.0.write().unwrap_or_else(PoisonError::into_inner).insert(keyspace);
+        self.0.write().insert(keyspace);
     }
 
     /// Call it after taking the snapshot that is read.
     pub(super) fn check(&self, keyspace: u32) -> Result<(), Refusal> {
-        match self.0.read().unwrap_or_else(PoisonError::into_inner).contains(&keyspace) {
+        match self.0.read().contains(&keyspace) {
             true => Err(Refusal::definite("the keyspace was dropped or truncated while the request was under way")),
             false => Ok(()),
         }

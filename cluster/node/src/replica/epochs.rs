@@ -11,11 +11,12 @@
 //! An epoch that is limited to one keyspace leaves the others as they were. Their requests for one key do not wait for its sync, and
 //! those in progress do not start over. Either takes most of a timeout on a saturated disk.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use engine::world::{Clock, Instant, World, probe};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::Replica;
@@ -123,7 +124,7 @@ impl Epochs {
 
     /// Observes an epoch, fencing off all older ones.
     pub(crate) fn hear(&self, placement: &Arc<Placement>) {
-        let mut newest_placement = self.newest_placement.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut newest_placement = self.newest_placement.lock();
         if self.newest.fetch_max(placement.epoch(), Ordering::AcqRel) < placement.epoch() {
             *newest_placement = Some(placement.clone());
         }
@@ -131,7 +132,7 @@ impl Epochs {
 
     /// Whether all epochs after `epoch` are limited to other keyspaces.
     fn is_unchanged(&self, keyspace: u32, epoch: u64) -> bool {
-        let newest = self.newest_placement.lock().unwrap_or_else(PoisonError::into_inner);
+        let newest = self.newest_placement.lock();
         newest.as_ref().is_some_and(|newest| newest.unchanged_since(keyspace) <= epoch)
     }
 

@@ -2,7 +2,8 @@
 //! failure.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 /// Maximum distinct failures remembered. A corrupt table causes at most one per block.
 const REMEMBERED_MAX: usize = 1_000;
@@ -22,7 +23,7 @@ struct Kept {
 impl Failures {
     /// Records a failure unless it was seen before.
     pub(crate) fn note(&self, reason: &str) {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.kept.lock();
         if kept.known.len() < REMEMBERED_MAX && kept.known.insert(reason.to_string()) {
             kept.new.push(reason.to_string());
         }
@@ -30,7 +31,7 @@ impl Failures {
 
     /// Takes the failures recorded since the last call.
     pub(crate) fn take(&self) -> Vec<String> {
-        std::mem::take(&mut self.kept.lock().unwrap_or_else(PoisonError::into_inner).new)
+        std::mem::take(&mut self.kept.lock().new)
     }
 }
 

@@ -4,11 +4,11 @@
 //! of 20 rows would read one from each of 64 partitions. A gap holds for as long as the engine has no later write in it.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use engine::world::probe;
 use engine::{Sequence, Snapshot};
+use parking_lot::{Mutex, MutexGuard};
 
 use super::{Replica, keys_of};
 use crate::flow::Refusal;
@@ -76,7 +76,7 @@ impl Gap {
 
 impl Gaps {
     fn lock(&self) -> MutexGuard<'_, Remembered> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

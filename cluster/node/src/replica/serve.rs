@@ -4,12 +4,12 @@
 
 use std::future::poll_fn;
 use std::pin::Pin;
-use std::sync::{Mutex, PoisonError};
 use std::task::Poll;
 
 use bytes::Bytes;
 use engine::world::{Clock, World};
 use futures_util::future::join_all;
+use parking_lot::Mutex;
 use smallvec::SmallVec;
 
 use super::digests::omit_known_row;
@@ -146,7 +146,7 @@ pub(crate) async fn serve_batch(
 ) {
     let count = writes.len();
     let finished = &Mutex::new(Vec::new());
-    let lock = || finished.lock().unwrap_or_else(PoisonError::into_inner);
+    let lock = || finished.lock();
     let serve = |(number, write)| async move {
         let served = serve_write(replica, write).await;
         let mut finished = lock();

@@ -4,12 +4,12 @@
 //! for as long as the engine has no later write in its range.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::{Clock, Instant, World, probe};
 use engine::{Direction, Sequence, Snapshot};
+use parking_lot::{Mutex, MutexGuard};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::{PREFIX_BYTES, Replica, keys_of};
@@ -52,7 +52,7 @@ fn between(one: &Bytes, other: &Bytes, order: Order) -> KeyRange {
 
 impl Digests {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<ScanStart, Known>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

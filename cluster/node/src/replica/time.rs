@@ -2,10 +2,10 @@
 //!
 //! The time reached is stored (`system/0/time`), so that a restart with an earlier wall clock does not put the node behind its own rows.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use engine::Db;
+use parking_lot::Mutex;
 use stormglass_world::{AnyClusterWorld, Clock, Instant, WallTime, World};
 
 use super::system_key;
@@ -42,7 +42,7 @@ impl NodeTime {
         clock: &impl Clock,
         function: impl FnOnce(&mut GuardedClock, Instant, Readings) -> T,
     ) -> T {
-        let mut guard = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut guard = self.0.lock();
         // Read under the lock, so that the guard sees the readings of all threads in order.
         let (now, wall) = (clock.now(), clock.wall());
         let guarded = guard.read(now, wall);

@@ -14,11 +14,11 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::{Batch, Db, ScanLimits};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use stormglass_model::gc_clock::GcClock;
 use stormglass_world::{Instant, WallTime, probe};
@@ -135,7 +135,7 @@ impl GcWatermarks {
     }
 
     fn resume(&self, waits: Waits, now: Instant) {
-        *self.clock.lock().unwrap_or_else(PoisonError::into_inner) = waits.clock.map(|clock| (clock, now));
+        *self.clock.lock() = waits.clock.map(|clock| (clock, now));
         for (of, next, waited) in waits.watermarks {
             let floor = self.of(of);
             if next <= floor.closed {
@@ -146,10 +146,10 @@ impl GcWatermarks {
 
     /// The waits to persist. A floor is included until its tombstones have had time to be purged.
     fn waits(&self, now: Instant) -> Waits {
-        let all = self.of.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.of.lock();
         let watermarks = all.iter().map(|(of, floor)| (*of, floor.next.0, floor.waited(now)));
         let watermarks = watermarks.filter(|(_, next, waited)| *next > 0 && *waited < self.kept()).collect();
-        Waits { clock: self.clock.lock().unwrap_or_else(PoisonError::into_inner).map(|(clock, _)| clock), watermarks }
+        Waits { clock: self.clock.lock().map(|(clock, _)| clock), watermarks }
     }
 
     /// Stores how long this node has waited. Without tombstones that wait or cells that expire, an idle node writes nothing.
@@ -163,7 +163,7 @@ impl GcWatermarks {
 
     /// Advances the GC clock, and returns its time in microseconds since 1970.
     pub(super) fn gc_micros(&self, now: Instant, wall: WallTime) -> u64 {
-        let mut held = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut held = self.clock.lock();
         let (before, since) = held.unwrap_or((GcClock::new(wall.micros), now));
         held.insert((before.advanced(now.saturating_since(since), wall.micros, self.kept() / 2), now)).0.trusted
     }
@@ -174,7 +174,7 @@ impl GcWatermarks {
     }
 
     fn put(&self, of: (u32, PartitionId), floor: Watermark) {
-        self.of.lock().unwrap_or_else(PoisonError::into_inner).insert(of, floor);
+        self.of.lock().insert(of, floor);
         self.highest.fetch_max(floor.promised.max(floor.closed), Ordering::AcqRel);
     }
 
@@ -186,12 +186,12 @@ impl GcWatermarks {
 
     /// The floor of a partition.
     pub(crate) fn of(&self, of: (u32, PartitionId)) -> Watermark {
-        self.of.lock().unwrap_or_else(PoisonError::into_inner).get(&of).copied().unwrap_or_default()
+        self.of.lock().get(&of).copied().unwrap_or_default()
     }
 
     /// The first range from this one on that has a floor.
     pub(super) fn first_from(&self, from: (u32, PartitionId)) -> Option<(u32, PartitionId)> {
-        self.of.lock().unwrap_or_else(PoisonError::into_inner).range(from..).next().map(|(of, _)| *of)
+        self.of.lock().range(from..).next().map(|(of, _)| *of)
     }
 
     /// The GC grace period.
@@ -237,7 +237,7 @@ impl GcWatermarks {
 
     /// The engine keys and values of all stored watermarks, from memory.
     pub(crate) fn records(&self) -> Vec<(Bytes, Bytes)> {
-        let all = self.of.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.of.lock();
         all.iter()
             .map(|(of, floor)| (name(*of), [floor.promised, floor.closed].map(u64::to_be_bytes).concat().into()))
             .collect()
@@ -251,7 +251,7 @@ impl GcWatermarks {
 
     /// Deletes a partition's watermarks, in the batch that deletes its rows.
     pub(crate) fn forget(&self, of: (u32, PartitionId), batch: Batch) -> Batch {
-        self.of.lock().unwrap_or_else(PoisonError::into_inner).remove(&of);
+        self.of.lock().remove(&of);
         batch.delete(name(of))
     }
 }

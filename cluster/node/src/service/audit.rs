@@ -2,7 +2,8 @@
 //! A request that is repeated to poll is recorded once. A node without access control has no audit log, and uses its own.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::rules::with_rule;
 use crate::access::{AuditEvent, Caller, Token, TraceId};
@@ -91,7 +92,7 @@ impl Auditor {
     /// The event for a finished action, unless it only polled.
     pub(super) fn event(&self, caller: &Caller, action: Action, error: Option<&Error>) -> Option<AuditEvent> {
         if action.is_polled {
-            let mut polled = self.polled.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut polled = self.polled.lock();
             if polled.contains(&action) {
                 return None;
             }

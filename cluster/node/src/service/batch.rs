@@ -7,10 +7,11 @@
 //! Each task holds an admission slot, so a batch weighs as much as the single requests that it has in flight. A batch is not atomic.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use stormglass_world::{Clock, Instant, Limit, TaskHandle, Tasks, World};
 
 use super::Admission;
@@ -214,7 +215,7 @@ impl Shared {
 
 impl Run {
     fn next_chain(&self) -> Option<Chain> {
-        self.chains.lock().unwrap_or_else(PoisonError::into_inner).pop_front()
+        self.chains.lock().pop_front()
     }
 }
 

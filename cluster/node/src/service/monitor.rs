@@ -270,7 +270,7 @@ impl Monitor {
         let engines = [replica.db(), group.db()];
         let status = &group.view().status;
         let stock = self.backups.stock();
-        let backlogs = *self.context.flow.backlogs.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let backlogs = *self.context.flow.backlogs.lock();
         let now_micros = coordinator.time_of_most().micros;
         Vitals {
             transactions_open: backlogs.transactions.rows,

@@ -8,9 +8,10 @@
 //! placement from the coordinator first.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use stormglass_group::Group;
 use stormglass_world::send_queue::SMALL_BYTES_MAX;
 use stormglass_world::{Clock, Delivery, Lane, World, linger};
@@ -154,7 +155,7 @@ impl ReplicaService {
             return Ok(None);
         }
         let pages = matches!(request, ReplicaRequest::Scan(_) | ReplicaRequest::Cells(_)).then(|| {
-            let mut pages = self.pages.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut pages = self.pages.lock();
             pages.entry(from).or_insert_with(|| Slots::new(usize::MAX)).clone()
         });
         let bytes =
@@ -168,7 +169,7 @@ impl ReplicaService {
     }
 
     fn is_first(&self, from: NodeId, header: &Header) -> bool {
-        let is_first = self.recent_writes.lock().unwrap_or_else(PoisonError::into_inner).is_first(from, header.request);
+        let is_first = self.recent_writes.lock().is_first(from, header.request);
         if !is_first {
             Metrics::add(&self.context.metrics.replica_duplicates, 1);
         }

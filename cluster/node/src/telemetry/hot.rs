@@ -10,11 +10,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::Instant;
+use parking_lot::Mutex;
 
 use crate::ring::PartitionId;
 
@@ -116,7 +116,7 @@ impl Hot {
     }
 
     pub(crate) fn count(&self, keyspace: u32, partition: PartitionId, key: &Bytes, is_write: bool, now: Instant) {
-        let mut minutes = self.minutes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut minutes = self.minutes.lock();
         let minute = present(&mut minutes, now);
         minute.all += 1;
         minute.partitions.count((keyspace, partition), is_write);
@@ -127,7 +127,7 @@ impl Hot {
     }
 
     pub(crate) fn hottest(&self, now: Instant) -> Hottest {
-        let mut minutes = self.minutes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut minutes = self.minutes.lock();
         present(&mut minutes, now);
         let mut hottest = Hottest::default();
         for minute in minutes.iter().flatten() {

@@ -9,7 +9,7 @@
 //! A chosen row is on a majority, so some live replica has it. A pass reads only the active ranges (`replica/indexes/active.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -210,7 +210,7 @@ impl Worker for Agenda {
         // An entry that is due at once has the time 0.
         let now_micros = base.time_of_most().micros.max(1);
         self.activate(&base, now_micros);
-        let publish = |backlogs| *context.flow.backlogs.lock().unwrap_or_else(PoisonError::into_inner) = backlogs;
+        let publish = |backlogs| *context.flow.backlogs.lock() = backlogs;
         if self.keyspaces.is_empty() {
             publish(Backlogs::default());
             self.group.keyspaces_changed(&self.catalog).await;

@@ -8,10 +8,11 @@
 //! The scan needs all replicas, because a write from before, with an unknown outcome, may be on one alone and take effect later.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_group::Group;
 use stormglass_world::{Clock, Instant, Limit, World, probe};
 
@@ -62,7 +63,7 @@ struct Progress {
 
 impl Builds {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u32, Progress>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(crate) fn report(&self, store: u32) -> BuildReport {

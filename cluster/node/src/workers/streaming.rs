@@ -8,11 +8,12 @@
 
 mod stream;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::Batch;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_group::Group;
 use stormglass_world::{Clock, Rng, World, probe};
 use tokio::sync::Notify;
@@ -156,7 +157,7 @@ struct Round<'n> {
 
 impl Round<'_> {
     fn plan(&self) -> MutexGuard<'_, Plan> {
-        self.plan.lock().unwrap_or_else(PoisonError::into_inner)
+        self.plan.lock()
     }
 
     fn update(&self, change: impl FnOnce(&mut Plan)) {
@@ -253,11 +254,11 @@ pub(crate) struct StreamingStatus {
 impl StreamingStatus {
     /// `None` if the node is serving or in no cluster.
     pub(crate) fn progress(&self) -> Option<Progress> {
-        self.progress.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.progress.lock().clone()
     }
 
     fn set_progress(&self, progress: Option<Progress>) {
-        *self.progress.lock().unwrap_or_else(PoisonError::into_inner) = progress;
+        *self.progress.lock() = progress;
     }
 
     /// Records the transfer rate, for the estimate of `rebalance --plan`. Each row was read from `sources` replicas.

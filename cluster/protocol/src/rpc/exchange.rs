@@ -9,9 +9,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_model::versioning::digests::KnownValues;
 use stormglass_world::NodeId;
 
@@ -99,7 +100,7 @@ impl<R> Exchanges<R> {
 
     fn lock(&self) -> MutexGuard<'_, Open<R>> {
         // Nothing panics while holding the lock, so the map is consistent even if the mutex is poisoned.
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.open.lock()
     }
 }
 

@@ -10,9 +10,10 @@
 //! but a sender that is ahead of the leader without having heard from it must be of another history too.
 
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwapOption;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::history::History;
 use crate::message::SenderState;
@@ -49,7 +50,7 @@ impl Lineage {
     }
 
     pub fn history(&self) -> MutexGuard<'_, History> {
-        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+        self.history.lock()
     }
 
     /// Notes that the member is about to wait for its disk, during which the leader may move on.

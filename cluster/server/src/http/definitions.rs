@@ -154,9 +154,7 @@ async fn create_index(served: Shared, input: Input) -> Reply {
     let mut admin = input.admin(&served);
     let entry = match unique {
         true => admin.create_unique_index(&input.keyspace, &name, on).await,
-        false => {
-            admin.commit(Command::CreateIndex { keyspace: input.keyspace.clone(), name: name.clone(), on: on }).await
-        }
+        false => admin.commit(Command::CreateIndex { keyspace: input.keyspace.clone(), name: name.clone(), on }).await,
     };
     Ok(created(committed(&mut admin, &input, entry).await?, &[&input.keyspace, "indexes", &name]))
 }

@@ -39,13 +39,14 @@ mod typed_target;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use axum::Router;
 use axum::http::{StatusCode, Uri};
 use axum::middleware::from_fn_with_state;
 use engine::world::real::RealClock;
 use engine::world::{Clock, Rng, World};
+use parking_lot::Mutex;
 use stormglass_node::node::Node;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
@@ -106,7 +107,7 @@ impl Served {
 
     /// A new time-ordered id (UUID version 7).
     fn new_identity(&self) -> String {
-        let mut identities = self.identities.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut identities = self.identities.lock();
         let random = (u128::from(identities.next_u64()) << 64 | u128::from(identities.next_u64())).to_be_bytes();
         let random = random.first_chunk().expect("ten of sixteen bytes");
         uuid::Builder::from_unix_timestamp_millis(self.clock.wall().micros / 1_000, random).into_uuid().to_string()

@@ -1,10 +1,10 @@
 //! Counts the requests to the DynamoDB endpoint.
 //! Clients choose the name of an operation, so only a fixed list becomes labels.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use engine::latencies::Latencies;
+use parking_lot::Mutex;
 use stormglass_dynamodb::ErrorKind;
 
 use super::{Metric, Values, counter, label};
@@ -44,7 +44,7 @@ impl EndpointRequests {
         let operation = &self.0[position.unwrap_or(OPERATIONS.len() - 1)];
         operation.latencies.note(took.as_micros() as u64);
         let Some(error) = error else { return };
-        let mut errors = operation.errors.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut errors = operation.errors.lock();
         match errors.iter_mut().find(|(kind, _)| *kind == error) {
             Some((_, count)) => *count += 1,
             None => errors.push((error, 1)),
@@ -59,7 +59,7 @@ impl EndpointRequests {
             if histogram.count > 0 {
                 histograms.push((label("operation", name), histogram));
             }
-            for (kind, count) in operation.errors.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+            for (kind, count) in operation.errors.lock().iter() {
                 errors.push(([label("operation", name), label("error", format!("{kind:?}"))].concat(), *count as f64));
             }
         }

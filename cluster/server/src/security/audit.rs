@@ -11,10 +11,11 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
+use parking_lot::Mutex;
 use serde_json::json;
 use stormglass_node::access::AuditEvent;
 
@@ -82,7 +83,7 @@ impl AuditLog {
 
     /// `None` if this denial is omitted; otherwise how many were before it.
     fn count_denial(&self) -> Option<u64> {
-        let mut denials = self.denials.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut denials = self.denials.lock();
         if denials.0.elapsed() >= PERIOD {
             return Some(std::mem::replace(&mut *denials, (Instant::now(), 1)).1.saturating_sub(DENIALS_MAX));
         }

@@ -10,9 +10,10 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use ring::hmac;
 use stormglass_client::tls::{BearerToken, Chain, ClientSecurity, Tls, first_of, login};
 use stormglass_node::access::{AuditEvent, Credential, Origin, Policy, SecurityHooks};
@@ -65,7 +66,7 @@ impl Drop for Attached {
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 /// `None` until the node has opened its data.

@@ -2,9 +2,11 @@
 //! The log names a client now and then, so that the operator can find it.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -22,7 +24,7 @@ impl Plaintext {
     /// Counts an HTTP request, or a connection to the node's own port.
     pub(crate) fn note(&self, from: SocketAddr) {
         self.requests.fetch_add(1, Ordering::Relaxed);
-        let mut logged = self.logged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged = self.logged.lock();
         if logged.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
             *logged = Some(Instant::now());
             tracing::warn!("{} does not use TLS, and will be refused once security is enforced", from.ip());

@@ -26,9 +26,8 @@ mod slots;
 #[cfg(test)]
 mod tests;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use pinned::{Charge, Pinned};
@@ -175,5 +174,5 @@ impl BlockCache {
 
 fn lock(shard: &Mutex<Shard>) -> MutexGuard<'_, Shard> {
     // The panicking thread reports its own failure. Cached blocks are immutable, so lock poisoning can be ignored.
-    shard.lock().unwrap_or_else(PoisonError::into_inner)
+    shard.lock()
 }

@@ -13,10 +13,11 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::{ArcSwap, Guard};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, Semaphore};
 
 use super::commit::Queue;
@@ -193,7 +194,7 @@ impl Core {
 
     /// Applies `change` to a copy of the view and installs the copy.
     pub(super) fn install(&self, change: impl FnOnce(&mut View)) {
-        let _installing = self.installing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _installing = self.installing.lock();
         let mut view = View::clone(&self.view.load());
         change(&mut view);
         self.view.store(Arc::new(view));
@@ -329,7 +330,7 @@ impl Core {
 
     pub(super) fn trouble(&self) -> MutexGuard<'_, Trouble> {
         // Every update under this lock is a single assignment, so a panic cannot leave the state inconsistent.
-        self.trouble.lock().unwrap_or_else(PoisonError::into_inner)
+        self.trouble.lock()
     }
 
     /// Records a permanent write failure. Nothing is retried until the engine is reopened.
@@ -401,10 +402,10 @@ impl Core {
     }
 
     pub(super) fn schedule(&self) -> MutexGuard<'_, Schedule> {
-        self.schedule.lock().unwrap_or_else(PoisonError::into_inner)
+        self.schedule.lock()
     }
 
     pub(super) fn queue(&self) -> MutexGuard<'_, Queue> {
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queue.lock()
     }
 }

@@ -114,7 +114,7 @@ impl Handle {
     }
 
     pub(super) fn keyspaces(&self) -> Vec<(String, Keyspace)> {
-        let keyspaces = self.core.keyspaces.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let keyspaces = self.core.keyspaces.lock();
         keyspaces.iter().map(|(name, number)| (name.clone(), Keyspace(*number))).collect()
     }
 
@@ -258,7 +258,7 @@ impl Handle {
             self.core.stop();
             self.core.until_idle().await;
             // Release the directory lock before returning.
-            drop(self.core.lock.lock().unwrap_or_else(std::sync::PoisonError::into_inner).take());
+            drop(self.core.lock.lock().take());
             sealed
         })
     }

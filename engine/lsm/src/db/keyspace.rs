@@ -6,7 +6,6 @@
 //! ```
 
 use std::ops::Bound;
-use std::sync::PoisonError;
 
 use bytes::Bytes;
 
@@ -81,7 +80,7 @@ impl Keyspace {
 impl Core {
     /// Looks up a keyspace by name, or creates it and records it in the manifest.
     pub(super) async fn keyspace(&self, name: &str) -> Result<Keyspace, Error> {
-        let known = || self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).get(name).copied();
+        let known = || self.keyspaces.lock().get(name).copied();
         if let Some(number) = known() {
             return Ok(Keyspace(number));
         }
@@ -95,7 +94,7 @@ impl Core {
         if let Some(number) = known() {
             return Ok(Keyspace(number));
         }
-        let last = self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).values().max().copied().unwrap_or(0);
+        let last = self.keyspaces.lock().values().max().copied().unwrap_or(0);
         if last >= NUMBER_MAX {
             return refuse("the limit of 65,534 keyspaces is reached");
         }
@@ -103,7 +102,7 @@ impl Core {
         let mut edit = VersionEdit::default();
         edit.keyspaces.insert(number, name.to_string());
         self.commit_edit(&mut manifest, &edit).await?;
-        self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_string(), number);
+        self.keyspaces.lock().insert(name.to_string(), number);
         Ok(Keyspace(number))
     }
 }

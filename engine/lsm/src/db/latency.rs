@@ -6,10 +6,10 @@
 //! ```
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use hdrhistogram::Histogram;
+use parking_lot::Mutex;
 use serde::Serialize;
 
 /// The sampling interval, in operations.
@@ -64,13 +64,13 @@ impl Latency {
     pub(super) fn record(&self, took: Duration) {
         let nanos = u64::try_from(took.as_nanos()).unwrap_or(NANOS_MAX).clamp(1, NANOS_MAX);
         let make = || Histogram::new_with_bounds(1, NANOS_MAX, 2).expect("the histogram bounds are valid");
-        let mut samples = self.samples.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut samples = self.samples.lock();
         samples.summary = None;
         samples.histogram.get_or_insert_with(make).saturating_record(nanos);
     }
 
     pub(super) fn statistics(&self) -> LatencyStatistics {
-        let Samples { histogram, summary } = &mut *self.samples.lock().unwrap_or_else(PoisonError::into_inner);
+        let Samples { histogram, summary } = &mut *self.samples.lock();
         let Some(histogram) = histogram else { return LatencyStatistics::default() };
         let at = |quantile| histogram.value_at_quantile(quantile);
         *summary.get_or_insert_with(|| LatencyStatistics {

@@ -12,11 +12,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::{Future, poll_fn};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
-use std::sync::{Arc, Mutex};
 use std::task::Poll;
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
 
 use super::commit::{self, Committer, Queue, insert};
@@ -33,9 +34,8 @@ use super::{directory, flush, keyspace, space};
 use crate::cache::BlockCache;
 use crate::erased::{AnyDisk, AnyFile, AnyWorld};
 use crate::error::Error;
-use crate::format::Fault;
-use crate::format::Sequence;
 use crate::format::segment::Start;
+use crate::format::{Fault, Sequence};
 use crate::memtable::Memtable;
 use crate::shape::{self, Edit};
 use crate::table::{OpenFiles, Table, table_name, table_number};
@@ -123,7 +123,7 @@ pub(super) async fn open(world: AnyWorld, directory: &Path, options: Options) ->
     }
     *core.manifest.lock().await = Some(manifest);
     core.next_table.store(next_table, std::sync::atomic::Ordering::Relaxed);
-    *core.lock.lock().expect("a new lock is uncontended") = Some(lock);
+    *core.lock.lock() = Some(lock);
     core.counters.wal_segments.store(counters.segments, std::sync::atomic::Ordering::Relaxed);
     core.counters.wal_bytes.store(counters.bytes, std::sync::atomic::Ordering::Relaxed);
     core.counters.wal_syncs.store(counters.syncs, std::sync::atomic::Ordering::Relaxed);

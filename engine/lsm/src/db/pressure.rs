@@ -10,8 +10,9 @@
 //! because timers are coarse. All arithmetic uses integers, so that simulations compute the same delays on every machine.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::core::Core;
 use crate::compaction::{Debt, debt};
@@ -106,7 +107,7 @@ impl Pressure {
     }
 
     fn race(&self) -> MutexGuard<'_, Race> {
-        self.race.lock().unwrap_or_else(PoisonError::into_inner)
+        self.race.lock()
     }
 
     /// Records a switch to a new memtable.
@@ -163,7 +164,7 @@ impl Pressure {
         }
         let now = clock.now();
         let cost = Duration::from_nanos((bytes as u64).saturating_mul(1_000_000_000) / rate);
-        let mut paid_until = self.paid_until.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut paid_until = self.paid_until.lock();
         let begins = (*paid_until).max(now);
         let latest = now + Duration::from_nanos(WAIT_NANOS_MAX);
         *paid_until = (begins + cost).min(latest);

@@ -10,9 +10,11 @@
 //! at or after the sequence published then, and the newest version of each key up to that sequence is always retained.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::error::Error;
 use crate::format::Sequence;
@@ -142,7 +144,7 @@ impl Registry {
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<Place, Entry>> {
         // Every update under this lock is a single insertion or removal, so a panic cannot leave the map inconsistent.
-        self.live.lock().unwrap_or_else(PoisonError::into_inner)
+        self.live.lock()
     }
 }
 

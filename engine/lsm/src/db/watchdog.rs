@@ -9,12 +9,13 @@
 //! A hung system call cannot be cancelled, so the watchdog only reports. The probe has a file of its own: it never syncs a file whose
 //! sync has failed, and can therefore test the disk of a poisoned engine. `PROBE` holds no data.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use super::core::Core;
 use super::handle::Handle;
@@ -78,7 +79,7 @@ impl Db {
 
     /// How long a small write has to wait for its sync at least, judging by recent commits. Zero unless every commit syncs.
     pub fn sync_floor(&self) -> Duration {
-        self.handle.core.watchdog.sync_floor.lock().unwrap_or_else(PoisonError::into_inner).get()
+        self.handle.core.watchdog.sync_floor.lock().get()
     }
 
     /// How long compactions and flushes have paused for commits that were waiting for the disk.
@@ -139,7 +140,7 @@ pub(super) async fn timed_sync(core: &Core, writer: &mut Writer) -> Result<(), D
     let took = clock.read_again().saturating_since(began);
     core.watchdog.syncs.note(took.as_micros() as u64);
     if core.options.durability == Durability::Always {
-        core.watchdog.sync_floor.lock().unwrap_or_else(PoisonError::into_inner).record(bytes, took);
+        core.watchdog.sync_floor.lock().record(bytes, took);
     }
     synced
 }

@@ -8,10 +8,11 @@
 use std::future::Future;
 use std::path::{Path, PathBuf};
 use std::pin::pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Space};
 
@@ -45,7 +46,7 @@ impl Content {
     }
 
     pub(super) fn bytes(&self) -> Bytes {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 }
 
@@ -119,7 +120,7 @@ impl File for Content {
     async fn append(&self, chunks: Vec<Bytes>) -> Result<u64, DiskError> {
         let before = self.bytes();
         let after = [std::slice::from_ref(&before), &chunks[..]].concat().concat();
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Bytes::from(after);
+        *self.0.lock() = Bytes::from(after);
         Ok(before.len() as u64)
     }
 

@@ -28,13 +28,11 @@ use std::alloc::{Layout, alloc, dealloc, handle_alloc_error};
 use std::marker::PhantomData;
 use std::ptr::{self, NonNull};
 use std::slice;
-use std::sync::PoisonError;
 use std::sync::atomic::AtomicUsize;
 
+use super::atomics::{AtomicPtr, Mutex, MutexGuard, Ordering, Witness};
 use crate::format::Sequence;
 use crate::format::entry::EntryRef;
-
-use super::atomics::{AtomicPtr, Mutex, MutexGuard, Ordering, Witness};
 
 /// The maximum and minimum size of a shared chunk.
 const CHUNK_BYTES_MAX: usize = 1 << 20;
@@ -107,7 +105,7 @@ impl Arena {
     /// Acquires the write lock.
     pub(super) fn writer(&self) -> Writer<'_> {
         // A panic under the lock leaves the arena consistent, because nothing is published before it is complete.
-        Writer { arena: self, inner: self.inner.lock().unwrap_or_else(PoisonError::into_inner) }
+        Writer { arena: self, inner: self.inner.lock() }
     }
 
     /// The key that was inserted first.
@@ -123,7 +121,7 @@ impl Arena {
 
 impl Drop for Arena {
     fn drop(&mut self) {
-        let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut inner = self.inner.lock();
         for (chunk, layout) in inner.chunks.drain(..) {
             // SAFETY: the chunk was allocated with this layout, and no reference into it remains (1). Its contents need no drop.
             unsafe { dealloc(chunk.as_ptr(), layout) };
@@ -427,14 +425,14 @@ impl<T> Published<T> {
     /// Replaces the newest value.
     pub(super) fn publish(&self, value: T) {
         let value = NonNull::from(Box::leak(Box::new(value)));
-        self.all.lock().unwrap_or_else(PoisonError::into_inner).push(value);
+        self.all.lock().push(value);
         self.newest.store(value.as_ptr(), Ordering::Release);
     }
 }
 
 impl<T> Drop for Published<T> {
     fn drop(&mut self) {
-        for value in self.all.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
+        for value in self.all.lock().drain(..) {
             // SAFETY: the pointer came from a `Box`, appears in the list once, and `self` is no longer borrowed.
             drop(unsafe { Box::from_raw(value.as_ptr()) });
         }

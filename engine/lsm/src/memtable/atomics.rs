@@ -18,8 +18,8 @@ pub(super) use chosen::{AtomicPtr, Mutex, MutexGuard, Ordering, Witness};
 
 #[cfg(not(feature = "loom"))]
 mod real {
+    pub(crate) use parking_lot::{Mutex, MutexGuard};
     pub(crate) use std::sync::atomic::{AtomicPtr, Ordering};
-    pub(crate) use std::sync::{Mutex, MutexGuard};
 
     /// A stand-in for the adjacent raw bytes.
     #[derive(Debug, Default)]

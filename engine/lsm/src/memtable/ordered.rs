@@ -13,8 +13,8 @@
 //! The element alone decides most comparisons. Nodes are dereferenced only for keys that share their first ten bytes.
 
 use std::cmp::Ordering as Comparison;
+use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
-use std::sync::{Arc, PoisonError};
 
 use super::arena::{Arena, NodePointer, NodeRef};
 use super::atomics::{Mutex, Ordering};
@@ -94,7 +94,7 @@ impl Ordered {
     /// Returns runs that contain every key now in the arena, and possibly some that are inserted concurrently.
     pub(super) fn runs(&self, arena: &Arena) -> Runs {
         // A panic under the lock leaves the last complete view in place.
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let mut next = match state.last {
             None => arena.first(),
             Some(last) => last.of(arena).next_inserted(),

@@ -14,9 +14,10 @@ use std::future::Future;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use arc_swap::ArcSwapOption;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::world::{Access, Disk, DiskError, DiskErrorKind, File, Limit, probe};
 
@@ -100,7 +101,7 @@ impl<F: File> OpenFiles<F> {
 
     fn closable(&self) -> MutexGuard<'_, VecDeque<Weak<Slot<F>>>> {
         // At worst, a panic under this lock leaves a file open until its table is dropped.
-        self.closable.lock().unwrap_or_else(PoisonError::into_inner)
+        self.closable.lock()
     }
 }
 

@@ -7,9 +7,9 @@
 //! The state is in memory only. After a restart the block fails its checksum again.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::error::Error;
 use crate::world::probe;
@@ -50,7 +50,7 @@ impl Quarantine {
         if !self.has_gaps.load(Ordering::Acquire) {
             return Vec::new();
         }
-        self.gaps.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.gaps.lock().clone()
     }
 
     /// Fails if the block at `offset` is quarantined.
@@ -58,25 +58,25 @@ impl Quarantine {
         if !self.has_gaps.load(Ordering::Acquire) {
             return Ok(());
         }
-        let gaps = self.gaps.lock().unwrap_or_else(PoisonError::into_inner);
+        let gaps = self.gaps.lock();
         gaps.iter().find(|gap| gap.offset == offset).map_or(Ok(()), |gap| Err(gap.error.clone()))
     }
 
     /// Releases the block at `offset` after it was read intact.
     pub(super) fn release(&self, offset: u64) {
         probe("table: a quarantined block is released");
-        self.gaps.lock().unwrap_or_else(PoisonError::into_inner).retain(|gap| gap.offset != offset);
+        self.gaps.lock().retain(|gap| gap.offset != offset);
     }
 
     pub(super) fn confirm(&self, offset: u64) {
-        let mut gaps = self.gaps.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut gaps = self.gaps.lock();
         gaps.iter_mut().filter(|gap| gap.offset == offset).for_each(|gap| gap.is_confirmed = true);
     }
 
     /// Quarantines the block that a read found corrupt. Other errors pass through.
     pub(super) fn absorb<T>(&self, read: Result<T, Error>, start: &Bytes, end: &Bytes) -> Result<Option<T>, Error> {
         let Err(error @ Error::Corrupt { offset, length, .. }) = read else { return read.map(Some) };
-        let mut gaps = self.gaps.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut gaps = self.gaps.lock();
         if gaps.iter().all(|gap| gap.offset != offset) {
             probe("table: a corrupt block is quarantined");
             gaps.push(Gap { offset, length, start: start.clone(), end: end.clone(), is_confirmed: false, error });

@@ -4,12 +4,13 @@
 //! Any of the readers can drive the read, so one that is dropped or no longer polled does not hold up the others.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::Shared;
+use parking_lot::Mutex;
 
 use crate::cost::ReadCost;
 use crate::erased::BoxFuture;
@@ -43,7 +44,7 @@ impl Drop for Offer<'_> {
 
 impl SharedReads {
     fn change<T>(&self, change: impl FnOnce(&mut Reads) -> T) -> T {
-        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waiting = self.waiting.lock();
         let result = change(&mut waiting);
         self.is_any_waiting.store(!waiting.is_empty(), Ordering::Relaxed);
         result

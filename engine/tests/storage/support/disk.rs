@@ -11,11 +11,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 use engine::world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Rng, Space};
+use parking_lot::{Mutex, MutexGuard};
 
 /// A recorded call: the operation, its path, and the file's length afterwards.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -220,7 +221,7 @@ impl MemoryDisk {
     }
 
     fn lock_state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("the lock is not poisoned")
+        self.state.lock()
     }
 
     fn call(&self, operation: &'static str, path: &Path) -> Result<MutexGuard<'_, State>, DiskError> {

@@ -14,13 +14,14 @@ pub(crate) mod outcomes;
 
 use std::future::{Future, poll_fn};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use engine::world::{Buggify, Clock, Instant, Rng, TaskEnd, TaskHandle, Tasks, WallTime, World};
 use engine::{Db, Durability, Error, Options, Recovery, Sequence};
+use parking_lot::Mutex;
 
 pub(crate) use disk::{Keep, MemoryDisk, Trouble};
 
@@ -93,7 +94,7 @@ impl MemoryClock {
 
     /// Advances the clock and wakes sleeping tasks.
     pub(crate) fn advance(&self, by: Duration) {
-        let mut state = self.state.lock().expect("the lock is not poisoned");
+        let mut state = self.state.lock();
         state.0 = state.0 + by;
         state.1.drain(..).for_each(Waker::wake);
     }
@@ -101,7 +102,7 @@ impl MemoryClock {
 
 impl Clock for MemoryClock {
     fn now(&self) -> Instant {
-        self.state.lock().expect("the lock is not poisoned").0
+        self.state.lock().0
     }
 
     fn wall(&self) -> WallTime {
@@ -116,7 +117,7 @@ impl Clock for MemoryClock {
             self.advance(deadline.saturating_since(self.now()));
         }
         poll_fn(|context| {
-            let mut state = self.state.lock().expect("the lock is not poisoned");
+            let mut state = self.state.lock();
             if state.0 >= deadline {
                 return Poll::Ready(());
             }

@@ -6,7 +6,9 @@
 use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::future::map;
 use super::{BoxFuture, downcast};
@@ -86,11 +88,11 @@ impl<T> fmt::Debug for AnyTaskHandle<T> {
 
 impl<T: Send + 'static> TaskHandle<T> for AnyTaskHandle<T> {
     fn cancel(&self) {
-        self.handle.lock().unwrap_or_else(PoisonError::into_inner).cancel();
+        self.handle.lock().cancel();
     }
 
     fn join(self) -> impl Future<Output = Result<T, TaskEnd>> + Send {
-        let joined = self.handle.into_inner().unwrap_or_else(PoisonError::into_inner).join();
+        let joined = self.handle.into_inner().join();
         async move { Ok(*joined.await?.downcast().expect("a handle has the output type of its task")) }
     }
 }

@@ -15,10 +15,10 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::sync::mpsc::{Receiver, sync_channel};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 
 use memchr::{memchr_iter, memrchr};
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_text::Decoded;
 
 use super::event::{End, Scanned, scan};
@@ -299,7 +299,7 @@ fn cut(text: &[u8], dialect: Dialect) -> Option<usize> {
 type Spare = Mutex<Vec<(Vec<u8>, Vec<Event>)>>;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 /// Returns `None` if the file cannot be split into blocks.

@@ -3,9 +3,10 @@
 
 use std::path::Path;
 use std::process::ExitCode;
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
 use indicatif::ProgressBar;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_harness::campaign::{Campaign, CaseResult, Item, Judgement, Record, Shard, Stop};
 use stormglass_sim_dynamodb::Faults;
 
@@ -43,7 +44,7 @@ pub(super) fn test(setting: &Setting<'_>) -> Result<ExitCode, Failed> {
     };
     let (summary, _folder) = campaign::run(&driver, &seeds, arguments.out.as_deref(), &mut |_| ())?;
     seeds.bar.finish_and_clear();
-    let mut report = seeds.report.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let mut report = seeds.report.into_inner();
     if let Some(folder) = arguments.out.as_ref().filter(|_| summary.runs > report.seeds) {
         keep_finished(&folder.join("results.jsonl"), report.seeds)?;
     }
@@ -68,7 +69,7 @@ fn keep_finished(path: &Path, seeds: u64) -> Result<(), Failed> {
 
 impl Seeds<'_> {
     fn report(&self) -> MutexGuard<'_, Report> {
-        self.report.lock().unwrap_or_else(PoisonError::into_inner)
+        self.report.lock()
     }
 
     fn try_seed(&self, seed: u64) -> Result<SeedResult, Failed> {

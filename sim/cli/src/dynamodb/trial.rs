@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::process::{Command, Stdio};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use stormglass_sim_dynamodb::{Accepted, Exchange, Fault, Faults};
 use stormglass_syscalls::supervise;
 
@@ -45,7 +46,7 @@ impl Trial {
         let observed = Arc::new(Mutex::new(Self::default()));
         let shared = observed.clone();
         let record = move |exchange: &Exchange| {
-            let mut trial = shared.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut trial = shared.lock();
             trial.requests += 1;
             trial.withstood += u64::from(exchange.has_withstood());
             trial.virtual_micros = trial.virtual_micros.max(exchange.virtual_micros);
@@ -65,7 +66,7 @@ impl Trial {
             Some(outcome) => symptoms(outcome, &read_end(log).map_err(Failed::environment)?),
             None => BTreeSet::new(),
         };
-        let observed = std::mem::take(&mut *observed.lock().unwrap_or_else(PoisonError::into_inner));
+        let observed = std::mem::take(&mut *observed.lock());
         Ok(Self { failure, symptoms, output, ..observed })
     }
 

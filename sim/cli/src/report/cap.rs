@@ -11,10 +11,11 @@ use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use parking_lot::Mutex;
 use reports::cap::{CapFacts, CapRun};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -162,7 +163,7 @@ fn make(
     let hear = |index: usize, run: u64, measured: &CapRun| {
         let line = RunLine { cell: chosen[index].to_string(), run, measured: measured.clone() };
         let line = serde_json::to_string(&line).expect("measurements serialize to JSON");
-        if let Err(error) = writeln!(file.lock().unwrap_or_else(PoisonError::into_inner), "{line}") {
+        if let Err(error) = writeln!(file.lock(), "{line}") {
             first_error.get_or_init(|| error);
         }
         bar.inc(1);

@@ -7,10 +7,10 @@
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use parking_lot::Mutex;
 use reports::advice::{Advice, Finding};
 use serde_json::{Value, json};
 use stormglass_planning::file::WorkloadFile;
@@ -111,7 +111,7 @@ pub(crate) fn with_progress<T>(is_json: bool, work: impl FnOnce(stormglass_plann
         bar.set_message(stage);
         bar.set_length(all as u64);
         bar.set_position(done as u64);
-        let mut logged = logged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged = logged.lock();
         if is_log && logged.elapsed() >= LOG_INTERVAL {
             *logged = Instant::now();
             eprintln!("{stage}: {done} of {all}");

@@ -7,7 +7,6 @@ mod client;
 mod sdk;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::PoisonError;
 
 use futures_util::future::{BoxFuture, join, join_all};
 use serde_json::{Value as Json, json};
@@ -262,7 +261,7 @@ impl Application for Tables {
                 }
             }
             compared.unwrap_or_else(|problem| self.administrator.check(false, problem));
-            self.administrator.findings.lock().unwrap_or_else(PoisonError::into_inner).clone()
+            self.administrator.findings.lock().clone()
         })
     }
 }

@@ -2,9 +2,10 @@
 //! It also keeps what the checks of a workload have found.
 
 use std::fmt::Display;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use engine::world::Rng;
+use parking_lot::Mutex;
 use serde_json::Value as Json;
 
 use crate::endpoints::Endpoints;
@@ -43,8 +44,7 @@ impl Answer {
 impl Sdk {
     pub(super) fn is_running(&self) -> bool {
         let stage = &self.endpoints.stage;
-        stage.simulator.now_micros() < stage.end_micros
-            && self.findings.lock().unwrap_or_else(PoisonError::into_inner).1.is_empty()
+        stage.simulator.now_micros() < stage.end_micros && self.findings.lock().1.is_empty()
     }
 
     pub(super) async fn pause(&mut self, most_micros: u64) {
@@ -52,7 +52,7 @@ impl Sdk {
     }
 
     pub(super) fn check(&self, holds: bool, problem: impl Display) {
-        let mut findings = self.findings.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut findings = self.findings.lock();
         findings.0 += 1;
         findings.1.extend((!holds).then(|| format!("tables: {problem}")));
     }

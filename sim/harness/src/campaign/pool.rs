@@ -9,8 +9,10 @@
 //! queue even if one run is slow. No other file in this module spawns threads.
 
 use std::ops::ControlFlow;
-use std::sync::{Mutex, PoisonError, mpsc};
+use std::sync::mpsc;
 use std::thread;
+
+use parking_lot::Mutex;
 
 /// Maximum number of items that are running or finished but not yet consumed.
 const WINDOW: u64 = 1_024;
@@ -27,7 +29,7 @@ pub(super) fn for_each_in_order<Item: Copy + Send, Result: Send>(
     let items = Mutex::new(items.take_while(|_| may_start()).fuse());
     // Queues a slot for the next item's result, once the window has room. The lock keeps the slots in input order.
     let claim = |slots: &mpsc::SyncSender<mpsc::Receiver<(Item, Result)>>| {
-        let mut items = items.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut items = items.lock();
         let (sender, slot) = mpsc::sync_channel(1);
         slots.send(slot).ok()?;
         Some((items.next()?, sender))

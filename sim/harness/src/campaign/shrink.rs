@@ -10,8 +10,9 @@
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
-use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
+
+use parking_lot::Mutex;
 
 use super::pool::for_each_in_order;
 use super::{Campaign, CaseResult, Judgement, Signature};
@@ -47,7 +48,7 @@ pub fn shrink<C: Campaign>(campaign: &C, case: C::Case, bounds: &Bounds) -> C::C
         let candidates = campaign.smaller(search.case());
         let count = candidates.len();
         let candidates = Mutex::new(candidates.into_iter().map(Some).collect::<Vec<_>>());
-        let take = |index: usize| candidates.lock().unwrap_or_else(PoisonError::into_inner)[index].take();
+        let take = |index: usize| candidates.lock()[index].take();
         if search.adopt_first(count, &take).is_none() {
             break;
         }

@@ -12,9 +12,10 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use serde::Deserialize;
+use stormglass_runtime::{FileKind, FileOperation, MessageClass};
 use stormglass_world::NodeId;
 
 use super::action::Fault;
@@ -22,7 +23,6 @@ use super::declaration::Ends;
 use super::entry::{FaultEntry, Start};
 use super::given::{file_kind, message_kind};
 use crate::yaml::{Checker, Contradiction, FieldPath, Member, Text, field, map, time_text, units, word};
-use stormglass_runtime::{FileKind, FileOperation, MessageClass};
 
 const COUNT_MAX: u64 = 1_000_000_000;
 
@@ -313,7 +313,7 @@ fn clause(formatter: &mut fmt::Formatter<'_>, words: &str, value: Option<impl fm
 /// A probe's name, which lives as long as those in the code.
 fn interned(name: &str) -> &'static str {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
-    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut names = NAMES.lock();
     names.get(name).copied().unwrap_or_else(|| {
         let name: &'static str = String::leak(name.to_string());
         names.insert(name);

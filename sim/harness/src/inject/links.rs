@@ -8,11 +8,11 @@
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
-use stormglass_world::Peer;
-
+use parking_lot::Mutex;
 use stormglass_runtime::{Latency, LinkSettings, Simulator};
+use stormglass_world::Peer;
 
 /// Link setting overrides; `None` keeps the current value.
 #[derive(Debug, Clone, Copy, Default)]
@@ -57,7 +57,7 @@ impl LinkChanges {
 
     /// Applies a change and returns its id.
     pub(super) fn begin(&self, simulator: &Simulator, scope: Scope, change: Change) -> u64 {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let number = state.next;
         state.next += 1;
         state.changes.push((number, scope, change));
@@ -67,7 +67,7 @@ impl LinkChanges {
 
     /// Ends a change; returns how many frames were sent over the links that it named.
     pub(super) fn end(&self, simulator: &Simulator, number: u64) -> u64 {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let Some(place) = state.changes.iter().position(|(other, ..)| *other == number) else { return 0 };
         let (_, scope, _) = state.changes.remove(place);
         let network = simulator.network();
@@ -117,10 +117,10 @@ fn ways(scope: &Scope) -> Vec<(Peer, Peer)> {
 
 #[cfg(test)]
 mod tests {
+    use stormglass_runtime::run_sealed;
     use stormglass_world::NodeId;
 
     use super::*;
-    use stormglass_runtime::run_sealed;
 
     #[test]
     fn overlapping_changes_end_one_by_one_and_leave_the_network_as_it_was() {

@@ -4,8 +4,9 @@
 
 use std::collections::VecDeque;
 use std::future::Future;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use stormglass_runtime::{ProbeTrigger, SimulatedTask, Simulator};
 use stormglass_world::TaskHandle as _;
 
@@ -34,7 +35,7 @@ impl FaultTasks {
     ) {
         let (tasks, own) = (self.clone(), simulator.clone());
         let start = move || {
-            let mut started = tasks.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut started = tasks.0.lock();
             if !started.is_closed {
                 started.tasks.push_back(own.spawn(work));
             }
@@ -48,7 +49,7 @@ impl FaultTasks {
     pub async fn finish(&self) {
         loop {
             let oldest = {
-                let mut started = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut started = self.0.lock();
                 started.is_closed = started.tasks.is_empty();
                 started.tasks.pop_front()
             };

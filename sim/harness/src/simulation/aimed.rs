@@ -3,8 +3,8 @@
 //! The start of each maintenance action is a probe too, and the look-alikes of tokio's files have some.
 
 use std::collections::BTreeSet;
-use std::sync::Mutex;
 
+use parking_lot::Mutex;
 use stormglass_world::Rng;
 
 use super::{Run, locked};

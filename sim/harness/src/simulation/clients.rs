@@ -4,8 +4,9 @@
 //! network, which never crashes.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use stormglass_world::{ClientId, NodeId, Rng, TaskHandle};
 
 use super::locked;

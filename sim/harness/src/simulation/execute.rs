@@ -7,8 +7,9 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 
+use parking_lot::Mutex;
 use reports::facts::FaultFact;
 use stormglass_runtime::escapes::{self, Escape};
 use stormglass_runtime::{
@@ -143,10 +144,10 @@ fn watch(simulator: &Simulator, execution: &Execution, outputs: &Outputs) {
                 sentence,
             });
         }
-        (Escape::Uncovered(phrase), Ok(mut record)) if record.escapes.len() < uncovered::LISTED_MAX => {
+        (Escape::Uncovered(phrase), Some(mut record)) if record.escapes.len() < uncovered::LISTED_MAX => {
             record.escapes.insert(phrase.to_string());
         }
-        (Escape::WallClock, Ok(mut record)) => record.has_read_wall_clock = true,
+        (Escape::WallClock, Some(mut record)) => record.has_read_wall_clock = true,
         _ => {}
     })));
 }

@@ -26,9 +26,9 @@ mod uncovered;
 use std::marker::PhantomData;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use reports::facts::Verdict;
 
 pub use self::campaign::{CampaignResults, Cause, Limits};
@@ -54,7 +54,7 @@ fn failure_directory(seed: u64) -> PathBuf {
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 /// The system `S` under the workload `W`.

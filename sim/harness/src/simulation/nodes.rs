@@ -4,9 +4,10 @@
 //! A node whose files have rotted may refuse to start.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use stormglass_runtime::{DiskCopy, DiskSettings, NodeSettings, SimulatedNode, Survival};
 use stormglass_world::{NodeId, probe};
 use tokio::sync::Notify;

@@ -2,9 +2,10 @@
 //!
 //! If that process dies, a second one replays the run up to the fatal poll. So an abort or a hang has a history and a timeline too.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use stormglass_runtime::{Event, Recording};
 
 use super::execute::{Executed, Execution, execute};

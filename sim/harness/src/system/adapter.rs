@@ -3,8 +3,9 @@
 //! The typed requests and replies stay in a table, which outlives the run. The rest of the harness knows them by their row.
 
 use std::fmt::Debug;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 use stormglass_check::check::custom::{Decision, Span, decide};
 use stormglass_world::NodeId;
@@ -65,7 +66,7 @@ fn text(value: &impl Debug) -> String {
 
 impl<S: System, W: CustomWorkload<S>> Table<S, W> {
     fn rows(&self) -> MutexGuard<'_, Vec<Row<S, W>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn operation(&self, Operation { key, request, value_bytes, client }: Operation) -> (usize, Operation<W::Request>) {

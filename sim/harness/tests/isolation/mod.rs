@@ -2,11 +2,12 @@
 
 use std::hint::black_box;
 use std::ops::RangeInclusive;
+use std::sync::Barrier;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Barrier, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use stormglass_harness::{
     Error, Host, Limits, Model, Operation, Reply, Request, Setting, Simulation, System, Workload, setting,
 };
@@ -127,7 +128,7 @@ impl System for Sharing {
     const NODES: RangeInclusive<u16> = 1..=1;
 
     async fn start(&self, _: Host) -> Result<(), Error> {
-        drop(SHARED.lock().expect("the lock is not poisoned"));
+        drop(SHARED.lock());
         Ok(())
     }
 }
@@ -147,7 +148,7 @@ fn a_lock_that_another_thread_holds_during_two_forks_is_no_deadlock() {
     let is_held = Barrier::new(2);
     std::thread::scope(|scope| {
         scope.spawn(|| {
-            let _guard = SHARED.lock().expect("the lock is not poisoned");
+            let _guard = SHARED.lock();
             is_held.wait();
             std::thread::sleep(Duration::from_millis(600));
         });

@@ -3,8 +3,8 @@
 //! An interrupted run resumes from its records.
 
 use std::process::ExitCode;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use serde_json::json;
 
 use super::finder::{Finders, Search};
@@ -86,7 +86,7 @@ impl Scoring<'_> {
     fn search(&self, finders: &Finders, mutant: &Mutant) -> Result<Vec<Search>, Failed> {
         let first_seeds: Vec<u64> = (0..self.arguments.runs).map(|run| 1 + run * SEEDS_APART).collect();
         let ended = Mutex::new(Vec::new());
-        let ended = || ended.lock().unwrap_or_else(PoisonError::into_inner);
+        let ended = || ended.lock();
         self.arguments.in_parallel(&first_seeds, |first_seed| {
             let bound = record::middle_at_most(&ended(), first_seeds.len()).filter(|_| !mutant.is_control());
             let limit = bound.unwrap_or(self.arguments.time);

@@ -10,7 +10,7 @@
 //! This explores the production state machine directly, without `stateright`. The machine can be cloned, compared and hashed.
 //! A violation is reported with its shortest trace.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::Hash;
 use std::ops::Deref;

@@ -8,10 +8,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use cluster::ring::Placement;
 use cluster::world::NodeId;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::nodes::Cluster;
 use crate::scenario::{DataModel, KeyspaceKind, Scenario};
@@ -128,7 +129,7 @@ pub(super) struct Activity(Arc<Mutex<Timeline>>);
 
 impl Activity {
     fn lock(&self) -> MutexGuard<'_, Timeline> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(super) fn note_fault(&self, disturbance: Disturbance) {

@@ -7,9 +7,10 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use cluster::world::NodeId;
+use parking_lot::Mutex;
 
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::world::Simulator;
@@ -35,7 +36,7 @@ pub(super) struct Watch(Arc<Mutex<Agreement>>);
 
 impl Watch {
     pub(super) fn take(&self) -> Agreement {
-        std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.0.lock())
     }
 }
 
@@ -47,7 +48,7 @@ pub(super) fn watch(simulator: &Simulator, cluster: &Cluster) -> Watch {
     drop(simulator.spawn(async move {
         loop {
             {
-                let mut seen = own.0.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut seen = own.0.lock();
                 nodes.nodes().for_each(|node| seen.look(node, &nodes, world.now_micros() - zero));
             }
             world.sleep_micros(LOOK_MICROS).await;

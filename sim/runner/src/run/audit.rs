@@ -7,11 +7,12 @@
 //! A crash fault finds a wrong order of syncs only if it strikes between them, and loses the right sectors.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use engine::db::{Shadow, check_recovery};
 use engine::world::Rng;
 use engine::world::observer::Ghost;
+use parking_lot::Mutex;
 
 use crate::scenario::{Component, Scenario};
 use crate::world::{DiskImage, DiskSettings, Fate, FileOperation, Simulator, SoloMachine, Survivor};
@@ -34,7 +35,7 @@ pub(super) fn begin(simulator: &Simulator, plan: &Scenario) {
         else {
             return Ok(());
         };
-        let (rng, seen) = &mut *state.lock().unwrap_or_else(PoisonError::into_inner);
+        let (rng, seen) = &mut *state.lock();
         seen[operation as usize] += 1;
         // Each kind of call gets its share, however rare it is, and the number of audits grows only with the logarithm of the run's length.
         if !rng.chance(density, 2 * density + seen[operation as usize]) {

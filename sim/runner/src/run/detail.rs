@@ -9,9 +9,10 @@
 //! Everything is converted to text here, so the reports crate does not depend on the test harness.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use cluster::coordinator::{ConsistencyReport, Said};
+use parking_lot::Mutex;
 use reports::RunDetail;
 use reports::detail::{AnswerFact, ConsistencyFact, MessageFact, MessagesFact, OperationFact, OutcomeFact};
 
@@ -55,7 +56,7 @@ pub(super) fn detail(
     zero_micros: u64,
     choice: Choice,
 ) -> RunDetail {
-    let reports = reports.lock().unwrap_or_else(PoisonError::into_inner);
+    let reports = reports.lock();
     let operations = run.history.operations.iter().map(|one| operation(one, reports.get(&one.id)));
     RunDetail {
         nodes: plan.cluster.nodes().map(|node| node.to_string()).collect(),

@@ -106,7 +106,7 @@ pub fn judged(
     let Observed { history, replica_states, .. } = sealed.value;
     let run = Run { facts, history, replica_states, trace: sealed.trace, trace_tail: Vec::new(), cpu_micros: 0 };
     let (reports, messages) = (detail::Reports::default(), MessageLog::default());
-    reports.lock().unwrap_or_else(std::sync::PoisonError::into_inner).extend(seen.reports);
+    reports.lock().extend(seen.reports);
     let detail = detail::detail(plan, &run, &reports, &messages, 0, Choice::Nothing);
     (run, detail)
 }

@@ -5,9 +5,10 @@
 mod metadata;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use cluster::world::NodeId;
+use parking_lot::Mutex;
 use stormglass_harness::inject::{FaultTasks, Injector, LinkChanges, Loss, Machines};
 use stormglass_harness::load::Episode;
 
@@ -31,7 +32,7 @@ impl Injections {
     /// Waits until every fault has healed and returns their records.
     pub(super) async fn finish(self) -> Vec<Injected> {
         self.tasks.finish().await;
-        let mut done = std::mem::take(&mut *self.done.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut done = std::mem::take(&mut *self.done.lock());
         done.sort_by_key(|injected| (injected.at_micros, injected.fault));
         done
     }
@@ -83,7 +84,7 @@ pub(super) fn begin(
                 injector.simulator.mark(Mark::Heal);
             }
             let (name, targets) = fault.injection.label();
-            done.lock().unwrap_or_else(PoisonError::into_inner).push(Injected {
+            done.lock().push(Injected {
                 fault: fault.fault,
                 name,
                 targets,

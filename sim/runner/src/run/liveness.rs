@@ -11,13 +11,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::coordinator::{Level, majority};
 use cluster::outcome::{Cause, ErrorCode};
 use cluster::ring::{PartitionId, Placement};
 use cluster::world::NodeId;
+use parking_lot::Mutex;
 use reports::facts::{AnomalyFact, ExpectationFact, Held};
 use stormglass_harness::load::LoadCheck;
 
@@ -58,7 +59,7 @@ pub(super) struct Probes(Arc<Mutex<Vec<Probe>>>);
 
 impl Probes {
     pub(super) fn take(self) -> Vec<Probe> {
-        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut self.0.lock())
     }
 }
 
@@ -78,7 +79,7 @@ pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, z
                 let ready = cluster.unless_it_dies(serving.check_ready(timeout), timeout).await;
                 let failure = ready.unwrap_or_else(|| Err("no response".to_string())).err();
                 let probe = Probe { node, during: began..own.now_micros(), failure };
-                found.lock().unwrap_or_else(PoisonError::into_inner).push(probe);
+                found.lock().push(probe);
             }
             own.sleep_micros(PROBE_INTERVAL_MICROS).await;
         }

@@ -5,13 +5,14 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::config::NodeConfig;
 use cluster::metadata::{GroupStatus, OpenError};
 use cluster::node::{Node, StartError};
 use cluster::world::NodeId;
+use parking_lot::Mutex;
 
 use super::judge::{Episode, Judge};
 use super::membership::Membership;
@@ -150,7 +151,7 @@ impl Machine {
         drop(self.machine.start(move |world| async move {
             let own = world.clone();
             let companion = {
-                let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut slot = slot.lock();
                 slot.world = Some(world.clone());
                 slot.companion.clone()
             };
@@ -170,11 +171,11 @@ impl Machine {
                     }
                     let node = Arc::new(node);
                     {
-                        let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
+                        let mut slot = slot.lock();
                         slot.recoveries.torn_tails += u64::from(node.recovery().torn_tail.is_some());
                         slot.serving = Some(node.clone());
                     }
-                    let lock = || slot.lock().unwrap_or_else(PoisonError::into_inner);
+                    let lock = || slot.lock();
                     let recover = async {
                         if lock().reopens {
                             reopening::until_released(&own, &node).await;
@@ -184,7 +185,7 @@ impl Machine {
                     tokio::join!(biased; node.serve(), recover);
                 }
                 Err(error) => {
-                    let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut slot = slot.lock();
                     (slot.is_corrupt, slot.failure) = (is_corruption(&error), Some(error.to_string()));
                 }
             }
@@ -281,7 +282,7 @@ impl Machine {
         )
     }
 
-    pub(super) fn lock(&self) -> std::sync::MutexGuard<'_, Slot> {
-        self.slot.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn lock(&self) -> parking_lot::MutexGuard<'_, Slot> {
+        self.slot.lock()
     }
 }

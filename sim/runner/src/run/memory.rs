@@ -6,9 +6,10 @@
 //!
 //! Only memory that the node accounts for counts (see `Node::memory_bytes`), not the simulator's disks and histories.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use cluster::world::NodeId;
+use parking_lot::Mutex;
 
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::{Metric, Scenario};
@@ -30,7 +31,7 @@ pub(super) struct Watch(Arc<Mutex<Memory>>);
 
 impl Watch {
     pub(super) fn take(&self) -> Memory {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.0.lock()
     }
 }
 
@@ -47,7 +48,7 @@ pub(super) fn watch(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -
             let now = world.now_micros() - zero;
             for node in nodes.nodes() {
                 let Some(bytes) = nodes.member(node).serving().map(|serving| serving.memory_bytes()) else { continue };
-                let mut seen = own.0.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut seen = own.0.lock();
                 seen.looks += 1;
                 if bytes > seen.most_bytes {
                     (seen.most_bytes, seen.most_of) = (bytes, Some((node, now)));

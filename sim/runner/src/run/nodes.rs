@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -18,6 +18,7 @@ use cluster::outcome::Error;
 use cluster::ring::{KeyPlacement, Placement};
 use cluster::versioning::{MalformedRow, Row};
 use cluster::world::{ClientId, NodeId};
+use parking_lot::Mutex;
 use stormglass_protocol::api::Reply;
 
 use super::judge::{Judge, KnockOut};
@@ -208,7 +209,7 @@ impl Cluster {
         if resized.map_or(newest.replication() == replication, |id| id == newest.keyspace()) {
             return newest;
         }
-        let mut own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut own = self.own.lock();
         if own.epoch() != newest.epoch() || own.cluster() != newest.cluster() {
             let of_keyspace = newest.of_keyspace(resized.unwrap_or(0), replication);
             *own = Arc::new(of_keyspace.expect("nodes are only drained while enough are left for each keyspace"));
@@ -283,7 +284,7 @@ impl Cluster {
 
     /// Each request uses a new client id, because two faults may send requests concurrently.
     fn next_operator(&self) -> u64 {
-        let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut requests = self.requests.lock();
         *requests += 1;
         OPERATOR + *requests
     }
@@ -305,12 +306,12 @@ impl Cluster {
 
     /// Claims a node for a fault, which must restart it. Returns false if it is already claimed.
     pub(super) fn leaves(&self, node: NodeId) -> bool {
-        self.away.lock().unwrap_or_else(PoisonError::into_inner).insert(node)
+        self.away.lock().insert(node)
     }
 
     /// Releases a node claimed with `leaves`.
     pub(super) fn is_back(&self, node: NodeId) {
-        self.away.lock().unwrap_or_else(PoisonError::into_inner).remove(&node);
+        self.away.lock().remove(&node);
     }
 
     /// Cuts a machine's power.
@@ -360,7 +361,7 @@ impl Cluster {
 
     /// Restarts every node that failed to start or whose engine is poisoned, as the error message tells an operator to do.
     pub(super) fn reopen_what_stopped(&self) {
-        let away = self.away.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let away = self.away.lock().clone();
         for node in self.nodes().filter(|node| !away.contains(node)) {
             let member = self.member(node);
             let (serving, failed) = (member.serving(), member.lock().failure.is_some());

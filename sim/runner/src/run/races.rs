@@ -9,11 +9,12 @@
 //! Writes on behalf of clients are held back too, seldom and briefly, so that those of one burst overtake each other.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::db::Races;
 use engine::world::observer;
+use parking_lot::Mutex;
 use stormglass_harness::aim::log_uniform;
 use tokio::sync::mpsc;
 
@@ -51,7 +52,7 @@ impl Racer {
         races.set(Some(Box::new(move |engine_key| {
             let key = workload_key(engine_key).filter(|key| *key < key_count)?;
             let now = simulator.now_micros();
-            let mut asked = asked.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut asked = asked.lock();
             if asked.get(&key).is_some_and(|last| now < last + quiet_micros) {
                 return rng.chance(1, 8).then(|| Duration::from_micros(log_uniform(12, &mut rng)));
             }
@@ -67,7 +68,7 @@ impl Racer {
 
     pub(super) fn note_request(&self, key: u32, now_micros: u64) {
         if self.races.is_some() {
-            self.asked.lock().unwrap_or_else(PoisonError::into_inner).insert(key, now_micros);
+            self.asked.lock().insert(key, now_micros);
         }
     }
 

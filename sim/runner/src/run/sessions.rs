@@ -11,13 +11,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use cluster::client::requester::Requester;
 use cluster::coordinator::ConsistencyReport;
 use cluster::world::{ClientId, NodeId};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use super::arrivals::{ARRIVALS, Arrivals, Order};
@@ -362,6 +363,6 @@ impl Shared {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(mutex: &Mutex<T>) -> parking_lot::MutexGuard<'_, T> {
+    mutex.lock()
 }

@@ -10,9 +10,9 @@
 //! the same plans. This is the loop of coverage-guided fuzzers (AFL), applied to scenarios instead of bytes.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use engine::world::Rng;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::{background, complete, faults, large, setting};
 use crate::fault::dice::one_of;
@@ -77,7 +77,7 @@ impl Corpus {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -19,12 +19,13 @@ mod tests;
 
 use std::future::{Future, poll_fn};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::Rng;
 
 use self::disk::SoloDisk;
@@ -41,7 +42,7 @@ type Files = Arc<Mutex<FileSystem>>;
 
 fn lock(files: &Files) -> MutexGuard<'_, FileSystem> {
     // Each change is a single call, and a panic ends the run, so poisoning can be ignored.
-    files.lock().unwrap_or_else(PoisonError::into_inner)
+    files.lock()
 }
 
 /// Yields to other tasks `count` times.

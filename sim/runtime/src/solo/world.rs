@@ -7,9 +7,10 @@
 //! ```
 
 use std::future::{Future, poll_fn};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::Poll;
 
+use parking_lot::Mutex;
 use stormglass_world::{AnyWorld, Buggify, Clock, Instant, Rng, TaskEnd, TaskHandle, Tasks, WallTime, World};
 use tokio::sync::oneshot;
 
@@ -157,7 +158,7 @@ pub struct SoloTask<T> {
 
 impl<T: Send + 'static> TaskHandle<T> for SoloTask<T> {
     fn cancel(&self) {
-        if let Some(cancel) = self.cancel.lock().unwrap_or_else(PoisonError::into_inner).take() {
+        if let Some(cancel) = self.cancel.lock().take() {
             let _ = cancel.send(());
         }
     }

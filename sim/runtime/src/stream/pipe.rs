@@ -3,10 +3,10 @@
 //! The ends learn of a failure separately, so a connection can be half-open.
 
 use std::io::ErrorKind;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 
 use bytes::BytesMut;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 pub(super) const BUFFER_BYTES: usize = 256 << 10;
@@ -45,7 +45,7 @@ pub(super) struct PipeState {
 
 impl Pipe {
     pub(super) fn lock(&self) -> MutexGuard<'_, PipeState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Changes the state, and wakes both ends.

@@ -1,7 +1,6 @@
 //! The JUnit report: one test case per finding, or a single one if there is none.
 //! An undecided test is an `error`, so that CI does not show it as passed.
 
-use maud::{PreEscaped, html};
 use stormglass_text::junit::{self, Case, Status};
 
 use super::facts::{Report, Verdict};

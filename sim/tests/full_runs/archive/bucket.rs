@@ -2,9 +2,9 @@
 //! The audit reads names and indexes by itself, without the code under test.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard};
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_runtime::Simulator;
 use stormglass_server::archive::{Error, Object, Store};
 use stormglass_world::Rng;
@@ -152,11 +152,11 @@ impl Bucket {
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap()
+        self.state.lock()
     }
 
     fn below(&self, bound: u64) -> u64 {
-        self.rng.lock().unwrap().below(bound)
+        self.rng.lock().below(bound)
     }
 
     async fn request<T>(&self, effect: impl FnOnce(&mut State, Option<Fault>) -> T) -> Result<T, Error> {

@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use reports::campaign::Tally;
 use stormglass_harness::campaign::{Campaign, CaseResult, Record};
 
@@ -64,7 +64,7 @@ impl<'c> ScenarioCampaign<'c> {
 
     /// The sums over all results so far, stored ones included.
     pub fn tally(&self) -> Tally {
-        self.tally.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.tally.lock().clone()
     }
 
     /// The scenario that makes an item fail: its own, or one of its replays.
@@ -145,7 +145,7 @@ impl Campaign for ScenarioCampaign<'_> {
 
     fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
         let outcome = &record.outcome;
-        self.tally.lock().unwrap_or_else(PoisonError::into_inner).add(record.details()?);
+        self.tally.lock().add(record.details()?);
         if let Scenarios::Grown { corpus, .. } = &self.scenarios {
             corpus.learn(item.seed, outcome.new_states.len() as u64, outcome.signature.is_some());
         }

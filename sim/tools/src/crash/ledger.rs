@@ -13,11 +13,12 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use engine::world::WallTime;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::plan::{Action, Change, Key};
 
@@ -87,7 +88,7 @@ impl Ledger {
     }
 
     fn writes(&self) -> MutexGuard<'_, Vec<Write>> {
-        self.writes.lock().unwrap_or_else(PoisonError::into_inner)
+        self.writes.lock()
     }
 
     /// Records a write before it is issued. Returns its index.
@@ -132,7 +133,7 @@ impl Ledger {
     }
 
     fn copies(&self) -> MutexGuard<'_, Vec<Copy>> {
-        self.copies.lock().unwrap_or_else(PoisonError::into_inner)
+        self.copies.lock()
     }
 
     /// Records a copy before it is requested. Returns its destination path.

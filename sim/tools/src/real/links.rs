@@ -9,11 +9,11 @@
 //! Only the median of a latency is used: bytes on a connection are ordered, so frames cannot overtake each other.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use cluster::world::real::{Link, Proxy};
 use cluster::world::{NodeId, Peer};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::run::sessions::client_id;
 use crate::scenario::{Latency, Member, Scenario};
@@ -92,7 +92,7 @@ impl Links {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -12,7 +12,6 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use cluster::client::requester::Requester;
@@ -22,6 +21,7 @@ use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, NodeId};
 use engine::world::World as _;
 use engine::world::real::RealWorld;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::{Instant, sleep};
 
 use super::Failure;
@@ -273,7 +273,7 @@ impl Nodes {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -9,18 +9,17 @@
 //!
 //! No corruption is injected, so any error is a violation.
 
-use std::fs;
-use std::io;
 use std::ops::Bound;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
-use std::sync::{PoisonError, RwLock};
+use std::{fs, io};
 
 use bytes::Bytes;
 use cluster::embedded::key_in_partition;
 use engine::blocking::{BlockingDb, Wait};
 use engine::world::World;
 use engine::{Error, Options, ScanLimits};
+use parking_lot::RwLock;
 use stormglass_syscalls::Tree;
 
 use super::ledger::{Bounds, Copy, Held, Stamp, Story};
@@ -44,7 +43,7 @@ pub(super) fn run_program(command: &mut Command, starts: &RwLock<()>) -> io::Res
     let program = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let child = {
         // `spawn` returns after the child has called exec.
-        let _nobody_is_open = starts.write().unwrap_or_else(PoisonError::into_inner);
+        let _nobody_is_open = starts.write();
         program.spawn()?
     };
     child.wait_with_output()
@@ -80,7 +79,7 @@ impl<W: World> Reality<'_, W> {
     /// Checks a state with the engine in `folder`, which is removed afterwards. `Err` describes the violation.
     pub(super) fn judge(&self, folder: &Path, case: Case<'_>) -> Result<Judged, String> {
         let judged = {
-            let _nothing_starts = self.starts.read().unwrap_or_else(PoisonError::into_inner);
+            let _nothing_starts = self.starts.read();
             case.tree.write(folder).map_err(|error| error.to_string()).and_then(|()| self.judge_engine(folder, case))
         };
         remove(folder);

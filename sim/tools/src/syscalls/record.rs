@@ -9,14 +9,13 @@
 //! Memtables, segments, blocks and levels are small enough that a few writes cause flushes, compactions and WAL rotations. Threads
 //! and clocks are real, so a seed reproduces the requests but not the order of the system calls.
 
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::process::Output;
-use std::sync::RwLock;
+use std::{fs, io};
 
 use cluster::embedded::key_in_partition;
 use engine::world::Rng;
+use parking_lot::RwLock;
 use stormglass_syscalls::trace::{parse, strace};
 use stormglass_syscalls::{Error, History, Place, Time, Tree};
 

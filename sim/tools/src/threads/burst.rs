@@ -9,13 +9,14 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::Rng;
 use engine::{Batch, Db, Direction, Error, Expected};
+use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
 use super::register::{DELETED_ONE_IN, Register, is_deletion};
@@ -132,8 +133,8 @@ fn padding_of(change: u64) -> String {
 }
 
 impl Ledger {
-    fn wrong(&self) -> std::sync::MutexGuard<'_, Option<String>> {
-        self.wrong.lock().unwrap_or_else(PoisonError::into_inner)
+    fn wrong(&self) -> parking_lot::MutexGuard<'_, Option<String>> {
+        self.wrong.lock()
     }
 
     /// The numbers of acknowledged batches and checked reads.

@@ -18,11 +18,12 @@ mod window;
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_metadata as metadata;
 use stormglass_model::outcome::{Cause, Error, ErrorCode, Reported};
 use stormglass_protocol::api::{self, Access};
@@ -134,7 +135,7 @@ impl Pool {
             task: Mutex::default(),
         });
         let task = world.tasks().spawn("pool", maintain(world.clone(), Arc::downgrade(&shared), routing));
-        *shared.task.lock().unwrap_or_else(PoisonError::into_inner) = Some(task);
+        *shared.task.lock() = Some(task);
         Self(shared)
     }
 
@@ -293,7 +294,7 @@ fn unreachable() -> Error {
 
 impl Shared {
     fn links(&self) -> MutexGuard<'_, BTreeMap<NodeId, Link>> {
-        self.links.lock().unwrap_or_else(PoisonError::into_inner)
+        self.links.lock()
     }
 
     /// The first attempt goes to some node even if all seem down, because one may have just returned.
@@ -482,6 +483,6 @@ impl Drop for Sent<'_> {
 
 impl Drop for Shared {
     fn drop(&mut self) {
-        self.task.get_mut().unwrap_or_else(PoisonError::into_inner).iter().for_each(TaskHandle::cancel);
+        self.task.get_mut().iter().for_each(TaskHandle::cancel);
     }
 }

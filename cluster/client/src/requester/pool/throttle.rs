@@ -4,9 +4,9 @@
 //! for sixteen groups of keys, so a hot key holds back few others.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_metadata::ring::Token;
 use stormglass_world::Instant;
 
@@ -42,7 +42,7 @@ pub(super) fn group_of(keyspace: &str, key: &[u8]) -> u64 {
 
 impl Throttle {
     fn groups(&self) -> MutexGuard<'_, BTreeMap<u64, Group>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(super) fn try_enter(&self, group: u64, now: Instant) -> Option<Permit<'_>> {

@@ -8,11 +8,12 @@
 //! These timers only save round trips. A promise that is used for too long is refused, and is never unsafe.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::world::{Instant, probe};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::register::{Ballot, Leadership};
 use crate::ring::PartitionId;
@@ -52,7 +53,7 @@ pub(in crate::coordinator) struct Led {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 impl Leaderships {

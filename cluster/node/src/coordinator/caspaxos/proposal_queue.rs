@@ -13,11 +13,12 @@
 //! Otherwise the oldest request of a backlog would always propose, no ballot would finish, and the backlog would never clear.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::{Clock, Instant, Limit, probe};
+use parking_lot::{Mutex, MutexGuard};
 use smallvec::SmallVec;
 use tokio::sync::{Notify, OwnedMutexGuard};
 
@@ -94,7 +95,7 @@ pub(in crate::coordinator) struct Place {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 impl Queues {

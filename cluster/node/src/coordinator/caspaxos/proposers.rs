@@ -4,9 +4,9 @@
 //! the failure detector reports it. Nodes need not agree on the proposer; if they do not, writes take more round trips.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::{Clock, World};
 
 use crate::coordinator::{Coordinator, Instant};
@@ -36,7 +36,7 @@ pub(in crate::coordinator) struct Proposers {
 
 impl Proposers {
     fn awaited(&self) -> MutexGuard<'_, BTreeMap<NodeId, Instant>> {
-        self.awaited.lock().unwrap_or_else(PoisonError::into_inner)
+        self.awaited.lock()
     }
 }
 
@@ -69,11 +69,11 @@ impl Coordinator {
     pub(crate) fn suspect(&self, node: NodeId) {
         self.proposers.awaited().remove(&node);
         let suspicion = (self.world.clock().now(), self.last_reply_of(node));
-        self.proposers.suspected.lock().unwrap_or_else(PoisonError::into_inner).insert(node, suspicion);
+        self.proposers.suspected.lock().insert(node, suspicion);
     }
 
     fn is_suspected(&self, node: NodeId) -> bool {
-        let mut suspected = self.proposers.suspected.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut suspected = self.proposers.suspected.lock();
         let Some((since, last_reply)) = suspected.get(&node).copied() else { return false };
         let age = self.world.clock().now().saturating_since(since);
         let lasts = age < if self.last_reply_of(node) == last_reply { SUSPICION_MAX } else { SUSPICION_MIN };

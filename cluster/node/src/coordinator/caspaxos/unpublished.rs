@@ -4,10 +4,10 @@
 //! Publishing costs more than the write that admission has counted, so writes wait while their keyspace's feed is behind.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::{Clock, Instant, World, probe};
 use tokio::sync::Notify;
 
@@ -107,7 +107,7 @@ pub(in crate::coordinator) fn written_bytes(before: Option<&ReadRow>, row: &Read
 
 impl Coordinator {
     fn backlogs(&self) -> MutexGuard<'_, State> {
-        self.unpublished.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.unpublished.state.lock()
     }
 
     /// Waits until the key's feed has caught up, and refuses the write if that takes too long.

@@ -7,9 +7,9 @@
 //!
 //! A write uses only the answers to a question that was sent after it arrived. The question reads no row and syncs nothing.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::{Clock, Instant, World, probe};
 use tokio::sync::oneshot;
 
@@ -102,7 +102,7 @@ struct NextQuestion {
 
 impl BoundQuestions {
     fn next(&self) -> MutexGuard<'_, NextQuestion> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -10,7 +10,6 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::PoisonError;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -128,7 +127,7 @@ impl Coordinator {
         time: impl FnOnce() -> WallTime,
         floor: Option<Stamp>,
     ) -> Result<Stamp, Error> {
-        let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clock = self.clock.lock();
         let wall = time();
         clock.forget_future(wall);
         clock.next(wall, floor).map_err(|error| Error::not_applied(ErrorCode::Unavailable, error.to_string()))

@@ -13,10 +13,11 @@
 //! therefore rewrites every document that the migration affects.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Instant, Limit, World, probe};
 
@@ -138,7 +139,7 @@ impl Migrations {
     /// This node's progress on a keyspace's active migration.
     pub(crate) fn status(&self, keyspaces: &Keyspaces, name: &str) -> Option<MigrationState> {
         let migration = keyspaces.migration(name)?;
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.0.lock();
         let progress = all.get(name).filter(|progress| progress.id == migration.id);
         Some(MigrationState {
             number: migration.number,
@@ -156,7 +157,7 @@ impl Migrations {
     pub(crate) fn report(&self, catalog: &Keyspaces, name: &str) -> MigrationReport {
         let versions = SchemaVersions::of(Definition { name, catalog });
         let open = catalog.migration(name);
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.0.lock();
         let progress = all.get(name).filter(|progress| open.is_some_and(|open| progress.id == open.id));
         let Left { count, examples } = progress.map(|progress| progress.left_before.clone()).unwrap_or_default();
         let mut report = MigrationReport::default();
@@ -209,7 +210,7 @@ impl Backfill {
         };
         let now = self.context.world.clock().now();
         let mut progress = {
-            let mut all = self.migrations.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut all = self.migrations.0.lock();
             let known = all.entry(name.to_string()).or_insert_with(|| Progress::new(migration.id, now));
             if known.id != migration.id {
                 *known = Progress::new(migration.id, now);
@@ -267,7 +268,7 @@ impl Backfill {
         // After a pass that rewrote nothing, only time is missing.
         let is_busy = next.is_some() || progress.rewritten > progress.rewritten_before;
         progress.advance(next, self.context.world.clock().now());
-        let mut all = self.migrations.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.migrations.0.lock();
         all.insert(name.to_string(), progress);
         Ok(is_busy)
     }

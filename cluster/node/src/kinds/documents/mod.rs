@@ -11,9 +11,10 @@ mod backfill;
 mod indexes;
 mod versions;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 pub(crate) use self::backfill::{Backfill, Migrations};
 pub(crate) use self::indexes::{IndexBuilder, IndexScan, index_status};
@@ -21,8 +22,7 @@ pub(crate) use self::versions::SchemaVersions;
 use super::Registration;
 use crate::data_model::{DataModel, Definition, Stated};
 use crate::documents::{DocumentError, Modification, Reshape, Schema, check};
-use crate::metadata::Command;
-use crate::metadata::{KeyspaceSchema, Kind, MigrationStep};
+use crate::metadata::{Command, KeyspaceSchema, Kind, MigrationStep};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
 use crate::versioning::Tagged;
@@ -39,7 +39,7 @@ struct Documents {
 
 impl Documents {
     fn compiled(&self, schema: &KeyspaceSchema) -> Option<Arc<Schema>> {
-        let mut cached = self.schema.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.schema.lock();
         cached.take_if(|(id, _)| *id != schema.id);
         cached.get_or_insert_with(|| (schema.id, Schema::new(&schema.text).ok().map(Arc::new))).1.clone()
     }

@@ -7,10 +7,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::{Batch, Db, ScanLimits};
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::{AnyClusterWorld, Clock, Instant, Limit, World};
 use tokio::sync::Notify;
 
@@ -59,7 +59,7 @@ struct State {
 
 impl Repairs {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// The number of the last pass requested.

@@ -4,9 +4,9 @@
 //! empty. The worker adds all ranges from time to time, which finds later expiries, and any write that took longer still.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::Instant;
 
 use crate::ring::PartitionId;
@@ -30,7 +30,7 @@ enum LastWrite {
 
 impl ActiveRanges {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<Range, LastWrite>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(super) fn note_write(&self, range: Range) {

@@ -3,7 +3,8 @@
 //! Writes are counted when their batch is built, so a batch retried after a conflict counts twice.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Mutex, MutexGuard};
 
 /// Usage by index number.
 #[derive(Debug, Default)]
@@ -26,7 +27,7 @@ pub(crate) struct Usage {
 
 impl IndexUsage {
     fn all(&self) -> MutexGuard<'_, BTreeMap<u64, Usage>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(crate) fn of(&self, index: u64) -> Usage {

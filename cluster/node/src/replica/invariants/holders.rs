@@ -4,11 +4,12 @@
 //! checks of the history to decide.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 use engine::db::Shadow;
 use engine::world::{invariant, observer};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::outcome::{Level, majority};
 use crate::replica::Replica;
@@ -40,7 +41,7 @@ struct Copies {
 
 impl Holders {
     fn lock(&self) -> MutexGuard<'_, Known> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(super) fn register(&self, node: NodeId, shadow: &Arc<Shadow>) {

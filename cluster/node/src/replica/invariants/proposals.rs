@@ -9,9 +9,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
-use std::sync::{Mutex, PoisonError};
 
 use engine::world::{invariant, observer};
+use parking_lot::Mutex;
 
 use crate::register::Ballot;
 use crate::replica::Replica;
@@ -21,7 +21,7 @@ use crate::versioning::{ReadRow, RequestId};
 /// Tells a simulation whether its disks keep all that they have synced, from now on.
 pub fn expect_durable_votes(are_durable: bool) {
     if let Some(proposals) = observer::of_run::<Proposals>() {
-        *proposals.0.lock().unwrap_or_else(PoisonError::into_inner) = are_durable.then(Known::default);
+        *proposals.0.lock() = are_durable.then(Known::default);
     }
 }
 
@@ -125,7 +125,7 @@ impl Replica {
     fn check_proposals(&self, name: &'static str, check: impl FnOnce(&mut Keyspace) -> Result<(), String>) {
         invariant(name, || {
             let Some(proposals) = observer::of_run::<Proposals>() else { return Ok(()) };
-            let mut known = proposals.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut known = proposals.0.lock();
             let of = (self.placement.cluster(), self.placement.keyspace());
             known.as_mut().map_or(Ok(()), |known| check(known.entry(of).or_default()))
         });

@@ -3,9 +3,10 @@
 //! Their number is bounded by the catalog: names that it lacks share one entry, and a dropped keyspace loses its entries.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
 
+use parking_lot::RwLock;
 use serde::Serialize;
 
 use crate::outcome::Error;
@@ -77,10 +78,10 @@ impl Operations {
         exists: impl Fn(&str) -> bool,
     ) -> Arc<OperationCounters> {
         let find = |all: &[Arc<OperationCounters>]| all.iter().find(|known| known.operation == operation).cloned();
-        let known = |keyspace: &str| find(self.0.read().unwrap_or_else(PoisonError::into_inner).get(keyspace)?);
+        let known = |keyspace: &str| find(self.0.read().get(keyspace)?);
         known(keyspace).unwrap_or_else(|| {
             let keyspace = if is_kept(keyspace, &exists) { keyspace } else { UNKNOWN };
-            let mut all = self.0.write().unwrap_or_else(PoisonError::into_inner);
+            let mut all = self.0.write();
             if !all.contains_key(keyspace) {
                 all.retain(|keyspace, _| is_kept(keyspace, &exists));
             }
@@ -95,7 +96,7 @@ impl Operations {
     }
 
     pub(crate) fn counts(&self, exists: impl Fn(&str) -> bool) -> Vec<OperationCount> {
-        let mut all = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.write();
         all.retain(|keyspace, _| is_kept(keyspace, &exists));
         all.values().flatten().map(|counters| counters.count()).collect()
     }

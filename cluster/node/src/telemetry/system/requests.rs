@@ -6,13 +6,13 @@
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use engine::latencies::{Counts, Latencies, LatencyHistogram};
 use engine::world::WallTime;
+use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 
 use crate::access::TraceId;
@@ -105,12 +105,12 @@ impl Requests {
     /// Keeps the reason of a failure.
     #[cold]
     pub(crate) fn note_failure(&self, reason: &str, at: WallTime) {
-        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = Some((at, reason.to_string()));
+        *self.failure.lock() = Some((at, reason.to_string()));
     }
 
     /// The last failure of the last few seconds.
     pub(crate) fn last_failure(&self, now: WallTime) -> Option<String> {
-        let failure = self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let failure = self.failure.lock().clone();
         failure.filter(|(at, _)| at.micros + FAILURE_MICROS >= now.micros).map(|(_, reason)| reason)
     }
 
@@ -129,7 +129,7 @@ impl Requests {
         let keyspace = ended.keyspace.to_string();
         let report = ended.report.cloned();
         let failure = ended.failure.map(|failure| failure.message.to_string());
-        let mut slow = self.slow.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slow = self.slow.lock();
         if slow.len() == KEPT_MAX {
             slow.pop_front();
         }
@@ -171,7 +171,7 @@ impl Requests {
 
     /// The slow requests, the latest first.
     pub(crate) fn rows(&self) -> Vec<Value> {
-        self.slow.lock().unwrap_or_else(PoisonError::into_inner).iter().rev().map(Slow::row).collect()
+        self.slow.lock().iter().rev().map(Slow::row).collect()
     }
 }
 

@@ -5,9 +5,9 @@
 //! ```
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
 
 use engine::latencies::Counts;
+use parking_lot::Mutex;
 use serde::Serialize;
 
 /// An hour, with a sample every five seconds.
@@ -78,7 +78,7 @@ pub(crate) struct Samples(Mutex<(Totals, VecDeque<Sample>)>);
 impl Samples {
     /// Adds a sample. `present` supplies the gauges, and rates come from `totals`. The first call only sets the baseline.
     pub(crate) fn take(&self, totals: Totals, present: Sample) {
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.0.lock();
         let before = std::mem::replace(&mut kept.0, totals.clone());
         let elapsed = totals.at_micros.saturating_sub(before.at_micros);
         // The clock jumped, or two samples were taken back to back.
@@ -94,11 +94,11 @@ impl Samples {
 
     /// The samples, the oldest first.
     pub(crate) fn all(&self) -> Vec<Sample> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).1.iter().cloned().collect()
+        self.0.lock().1.iter().cloned().collect()
     }
 
     pub(crate) fn latest(&self) -> Option<Sample> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).1.back().cloned()
+        self.0.lock().1.back().cloned()
     }
 }
 

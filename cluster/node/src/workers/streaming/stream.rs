@@ -7,10 +7,10 @@
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use stormglass_world::{Clock, Limit, World, probe};
 
 use super::{PAUSE, Round};
@@ -45,11 +45,11 @@ pub(super) struct Timeouts(Mutex<BTreeMap<NodeId, Duration>>);
 
 impl Timeouts {
     fn of(&self, source: NodeId) -> Duration {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&source).copied().unwrap_or(TIMEOUT_MIN)
+        self.0.lock().get(&source).copied().unwrap_or(TIMEOUT_MIN)
     }
 
     fn set(&self, source: NodeId, timeout: Duration) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(source, timeout.clamp(TIMEOUT_MIN, TIMEOUT_MAX));
+        self.0.lock().insert(source, timeout.clamp(TIMEOUT_MIN, TIMEOUT_MAX));
     }
 }
 
@@ -115,7 +115,7 @@ impl Stream<'_> {
     }
 
     async fn lane(&self, queue: &Mutex<VecDeque<(SetId, Cursor)>>, inventory: &Inventory) {
-        let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
+        let next = || queue.lock().pop_front();
         let mut width = 1;
         while let Some((id, cursor)) = next() {
             if let Err(setback) = self.copy_set(id, cursor, inventory, &mut width).await {

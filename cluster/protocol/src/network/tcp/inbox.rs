@@ -55,7 +55,7 @@ pub(super) struct InboxSender {
     /// Budget for large client frames that are still being received.
     arriving: Arc<Semaphore>,
     /// The reads that ended within a large frame, by sender.
-    partial_reads: Arc<std::sync::Mutex<BTreeMap<NodeId, u64>>>,
+    partial_reads: Arc<parking_lot::Mutex<BTreeMap<NodeId, u64>>>,
 }
 
 /// The receiving half.

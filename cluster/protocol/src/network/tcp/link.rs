@@ -10,10 +10,11 @@
 //! disconnects right after the handshake is not redialled in a tight loop. Jitter keeps the peers of a restarted node from all
 //! reconnecting at once (AWS, "Exponential Backoff And Jitter").
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use stormglass_world::send_queue::CONNECTIONS;
 use stormglass_world::{NodeId, Peer, Rng};
 use tokio::time::{Instant, sleep, timeout};

@@ -16,11 +16,12 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use stormglass_world::network::Reservation;
 use stormglass_world::{ClientId, Delivery, MAX_FRAME_BYTES, Network, NodeId, Peer, Rng};
 use tokio::net::TcpListener;

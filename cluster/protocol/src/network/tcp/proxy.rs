@@ -11,9 +11,10 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use stormglass_world::{NodeId, Peer};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -61,15 +62,15 @@ impl Proxy {
     pub async fn open(&self, node: NodeId, target: String) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
-        self.doors.lock().unwrap_or_else(PoisonError::into_inner).insert(node, address);
+        self.doors.lock().insert(node, address);
         let accepting = accept(listener, node, target.into(), self.links.subscribe());
-        self.tasks.lock().unwrap_or_else(PoisonError::into_inner).spawn(accepting);
+        self.tasks.lock().spawn(accepting);
         Ok(address)
     }
 
     /// The address of a node's proxy.
     pub fn door(&self, node: NodeId) -> Option<SocketAddr> {
-        self.doors.lock().unwrap_or_else(PoisonError::into_inner).get(&node).copied()
+        self.doors.lock().get(&node).copied()
     }
 
     /// Sets the faults of one direction of a link. They apply at once, including to open connections.

@@ -3,12 +3,13 @@
 
 use std::future::poll_fn;
 use std::iter::Sum;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::Delivery;
 use stormglass_world::send_queue::{Queued, SendQueue};
 use tokio::time::Instant;
@@ -72,7 +73,7 @@ impl Sum for QueueStatistics {
 
 /// Locks a mutex, ignoring poisoning: every update is complete before anything can panic.
 pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 impl Queue {

@@ -6,11 +6,12 @@ use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::pin::pin;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use stormglass_world::real::RealWorld;
 use stormglass_world::{ClientId, Network, NodeId, Peer, Rng, World};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -266,12 +267,12 @@ async fn garbage_is_turned_away_and_told() {
     let told = Arc::new(Mutex::new(Vec::new()));
     let mut listening = settings();
     let log = Arc::clone(&told);
-    listening.on_event = Some(Arc::new(move |event| log.lock().unwrap().push(event.to_string())));
+    listening.on_event = Some(Arc::new(move |event| log.lock().push(event.to_string())));
     let node = lone_node(listening).await;
     let mut stranger = TcpStream::connect(node.listening().unwrap()).await.unwrap();
     stranger.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
     must_count(&node, "bad_magic").await;
-    assert!(told.lock().unwrap()[0].contains("does not use the Stormglass protocol"), "{:?}", told.lock().unwrap());
+    assert!(told.lock()[0].contains("does not use the Stormglass protocol"), "{:?}", told.lock());
     // The connection closes after the node's handshake. A reset also counts.
     let mut answer = Vec::new();
     let _ = timeout(Duration::from_secs(20), stranger.read_to_end(&mut answer)).await.expect("the connection ends");

@@ -4,9 +4,10 @@
 
 use std::ops::Bound;
 use std::path::Path;
-use std::sync::{Arc, MutexGuard};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::MutexGuard;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Content, Known, Shadow};

@@ -13,9 +13,10 @@ mod races;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Bound;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use xxhash_rust::xxh3::xxh3_64;
 
 pub use self::checks::check_recovery;
@@ -157,7 +158,7 @@ impl Content {
 
 impl Shadow {
     fn lock(&self) -> MutexGuard<'_, Content> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Shows `watcher` every write until the directory is opened again. It is called before the write is durable, and must not call

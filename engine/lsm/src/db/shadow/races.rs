@@ -2,8 +2,9 @@
 //!
 //! Code that reads, decides and then writes is safe only with a precondition or a lock, and its window is otherwise microseconds long.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::db::batch::Batch;
 use crate::format::operation::OperationRef;
@@ -24,7 +25,7 @@ impl Races {
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Delayer>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

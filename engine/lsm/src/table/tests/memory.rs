@@ -1,9 +1,10 @@
 //! A file in memory. Clones are handles of the same file; a test may look at the bytes and change them.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::world::{DiskError, DiskErrorKind, File};
 
@@ -64,7 +65,7 @@ impl MemoryFile {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("the lock is not poisoned")
+        self.state.lock()
     }
 
     fn working(&self, operation: &'static str) -> Result<MutexGuard<'_, State>, DiskError> {

@@ -40,8 +40,9 @@ pub use readings::{OtherReading, other_readings};
 pub(crate) use search::Budget;
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::thread;
+
+use parking_lot::Mutex;
 
 use self::problem::Problem;
 use self::search::{Found, NO_STOP, search};
@@ -178,7 +179,7 @@ fn decide_all(journal: &Journal, by_key: &ByKey, bounds: &Bounds, stop: &AtomicB
             by_key.calls(journal, key, &mut calls);
             let decision = decide(journal, &calls, &budget);
             if decision != Decision::Holds {
-                unheld.lock().unwrap_or_else(PoisonError::into_inner).push((key, decision));
+                unheld.lock().push((key, decision));
             }
         }
     };
@@ -188,7 +189,7 @@ fn decide_all(journal: &Journal, by_key: &ByKey, bounds: &Bounds, stop: &AtomicB
         }
         work();
     });
-    unheld.into_inner().unwrap_or_else(PoisonError::into_inner)
+    unheld.into_inner()
 }
 
 /// Checks the calls of one object, which must be ordered by invocation.

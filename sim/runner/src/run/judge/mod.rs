@@ -11,7 +11,7 @@ mod reasons;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::interceptor::{InterceptedRequest, Interceptor, WorkerKind};
@@ -19,6 +19,7 @@ use cluster::metadata::{self, Command};
 use cluster::outcome::{Error, ErrorCode};
 use cluster::versioning::TransactionId;
 use cluster::world::{ClientId, NodeId};
+use parking_lot::{Mutex, MutexGuard};
 use stormglass_protocol::api::{Kind, Phase, Reply, Request};
 
 pub use self::knock_outs::KnockOut;
@@ -127,7 +128,7 @@ impl Judge {
     }
 
     fn log(&self) -> MutexGuard<'_, Log> {
-        self.log.lock().unwrap_or_else(PoisonError::into_inner)
+        self.log.lock()
     }
 
     pub(super) fn at(&self, node: NodeId) -> Box<dyn Interceptor> {

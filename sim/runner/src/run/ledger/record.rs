@@ -6,12 +6,13 @@
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use cluster::metadata::{Answer, Command, Request};
 use cluster::outcome::Error;
 use cluster::ring::Placement;
 use cluster::world::NodeId;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::check::ledger::{Cause, Clocks};
 use crate::check::soundness::NodeAtRest;
@@ -218,7 +219,7 @@ impl Recorder {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -3,10 +3,11 @@
 //! It only observes, and does not change traces.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use cluster::replica::watch_rows;
+use parking_lot::Mutex;
 
 use super::{model_of, rows};
 use crate::check::ledger::KeyLog;
@@ -35,7 +36,7 @@ impl StoreWatch {
             let engine_key = Bytes::copy_from_slice(engine_key);
             let Some(key) = rows::key_name(&engine_key) else { return };
             let row = row.map(|row| rows::decode(model, Bytes::copy_from_slice(row)).unwrap_or_default());
-            let mut stores = stores.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut stores = stores.lock();
             stores.logs.entry(key).or_default().note(simulator.now_micros() - zero_micros, row);
             stores.engine_keys.insert(engine_key);
         }));
@@ -44,6 +45,6 @@ impl StoreWatch {
 
     pub(in crate::run) fn finish(self) -> Stores {
         let (_, stores) = &*self.0;
-        std::mem::take(&mut stores.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut stores.lock())
     }
 }

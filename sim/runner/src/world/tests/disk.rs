@@ -2,8 +2,9 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::Mutex;
 use std::task::Poll;
+
+use parking_lot::Mutex;
 
 use super::*;
 
@@ -103,14 +104,14 @@ fn writes_of_one_file_are_reported_in_the_order_of_their_calls() {
         on_a_disk(seed, async |_simulator, disk| {
             let file = disk.create(path("log")).await.unwrap();
             let ended = Mutex::new(Vec::new());
-            let note = |name: &'static str| ended.lock().unwrap().push(name);
+            let note = |name: &'static str| ended.lock().push(name);
             tokio::join!(
                 biased;
                 async { note(file.append(vec![frame("1")]).await.map(|_offset| "first").unwrap()) },
                 async { note(file.sync().await.map(|()| "sync").unwrap()) },
                 async { note(file.append(vec![frame("2")]).await.map(|_offset| "second").unwrap()) },
             );
-            assert_eq!(ended.into_inner().unwrap(), ["first", "sync", "second"]);
+            assert_eq!(ended.into_inner(), ["first", "sync", "second"]);
             assert_eq!(file.read_at(0, 9).await.unwrap(), frame("12"));
         });
     }

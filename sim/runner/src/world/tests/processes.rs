@@ -1,11 +1,12 @@
 //! Processes: a killed process has no effect and completes nothing, its successor starts after it has ended, and a run
 //! leaks no memory.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use engine::world::{Clock, TaskEnd, Tasks};
+use parking_lot::Mutex;
 
 use super::*;
 
@@ -26,7 +27,7 @@ async fn busy(world: NodeWorld, completed_after_death: Arc<AtomicU64>, dead: Arc
                 file.sync().await.unwrap();
                 let deadline = world.clock().now() + Duration::from_micros(number);
                 world.clock().sleep_until(deadline).await;
-                if *dead.lock().unwrap() {
+                if *dead.lock() {
                     completed.fetch_add(1, Ordering::Relaxed);
                 }
             }
@@ -46,11 +47,11 @@ fn calls_of_a_dead_process_never_complete_and_change_nothing_for_the_next() {
             let leaked = Arc::new(Mutex::new(None));
             let (counter, flag, leak) = (Arc::clone(&completed), Arc::clone(&dead), Arc::clone(&leaked));
             node.start(move |world| {
-                *leak.lock().unwrap() = Some(world.clone());
+                *leak.lock() = Some(world.clone());
                 busy(world, counter, flag)
             });
             simulator.sleep_micros(2_000 + seed * 17).await;
-            *dead.lock().unwrap() = true;
+            *dead.lock() = true;
             let casualties = node.kill();
             assert!(casualties.tasks >= 9, "{casualties:?}");
             let before: Vec<_> = (0..8).map(|number| node.disk().content(path(&format!("file {number}")))).collect();
@@ -62,7 +63,7 @@ fn calls_of_a_dead_process_never_complete_and_change_nothing_for_the_next() {
                 assert_eq!(world.disk().lock(path("LOCK")).await.unwrap_err().kind, DiskErrorKind::Locked);
                 drop(lock);
             });
-            let world = leaked.lock().unwrap().take().unwrap();
+            let world = leaked.lock().take().unwrap();
             world.network().send(peer(N1), frame("from beyond"));
             let ghost = simulator.spawn(async move { world.disk().create(path("ghost")).await.map(|_file| ()) });
             next.join().await.unwrap();

@@ -1,9 +1,10 @@
 //! Time and tasks: microsecond resolution, ordering, no early wake-ups, and injected clock errors.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::world::{Clock, Instant, TaskEnd, Tasks};
+use parking_lot::Mutex;
 
 use super::*;
 
@@ -26,14 +27,14 @@ fn a_sleep_that_begins_while_a_longer_one_waits_still_ends_first() {
             simulator.clone().spawn(async move {
                 simulator.sleep_until_micros(begin).await;
                 simulator.sleep_micros(length).await;
-                order.lock().unwrap().push((simulator.now_micros(), name));
+                order.lock().push((simulator.now_micros(), name));
             })
         };
         let tasks = [note("long", 0, 1_000_000), note("short", 500, 7), note("middle", 400, 300)];
         for task in tasks {
             task.join().await.unwrap();
         }
-        Arc::try_unwrap(order).unwrap().into_inner().unwrap()
+        Arc::try_unwrap(order).unwrap().into_inner()
     });
     assert_eq!(order.value, [(507, "short"), (700, "middle"), (1_000_000, "long")]);
 }
@@ -125,11 +126,11 @@ fn a_task_gives_its_result_also_when_it_ended_long_ago_and_goes_on_when_its_hand
         let clock = world.clock().clone();
         drop(world.tasks().spawn("orphan", async move {
             clock.sleep_until(Instant::from_micros(100)).await;
-            *raised.lock().unwrap() = true;
+            *raised.lock() = true;
         }));
         simulator.sleep_micros(200).await;
         assert_eq!(early.join().await, Ok(7));
-        assert!(*flag.lock().unwrap());
+        assert!(*flag.lock());
     });
 }
 

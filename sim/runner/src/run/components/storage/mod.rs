@@ -14,13 +14,14 @@ mod power_loss;
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::verify::verify;
 use engine::world::{Clock, DiskErrorKind, Rng, TaskHandle as _, Tasks, World, invariant, observer};
 use engine::{Db, Direction, Durability, Error, Options, all_keys};
+use parking_lot::{Mutex, MutexGuard};
 
 use self::calls::Client;
 use crate::scenario::{Fault, Scenario};
@@ -98,7 +99,7 @@ impl Storage {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     fn rng(&self) -> Rng {
