@@ -380,7 +380,7 @@ pub(crate) async fn of(
     all.extend(responses.dynamodb.metrics());
     all.extend(delays::of(node, vitals).await);
     all.extend(of_security(vitals, security));
-    let counters = node.metrics().described().into_iter().chain(node.flow_counters());
+    let counters = node.counters().into_iter();
     all.extend(counters.map(|(name, help, value)| counter(name, help, one(value as f64))));
     all
 }

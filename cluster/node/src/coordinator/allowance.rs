@@ -98,7 +98,7 @@ impl<'c> Allowance<'c> {
         if self.slot.is_some() {
             return Ok(());
         }
-        Metrics::add(&flow.counters.requests_shed, 1);
+        Metrics::add(&self.coordinator.metrics.requests_shed, 1);
         let reason = "large values have exhausted the memory budget for reads; try again later";
         Err(Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog))
     }
@@ -120,7 +120,7 @@ impl<'c> Allowance<'c> {
     /// Reserves what a reply has asked for.
     pub(super) async fn enlarge(&mut self, reply: &ReplicaReply) -> Result<(), Error> {
         probe("coordinator: a read needs a larger reservation");
-        Metrics::add(&self.coordinator.flow().counters.reads_enlarged, 1);
+        Metrics::add(&self.coordinator.metrics().reads_enlarged, 1);
         if needed(reply) > self.bytes {
             self.budget = self.budget_for(needed(reply));
             self.bytes = needed(reply) + needed(reply) / 8;

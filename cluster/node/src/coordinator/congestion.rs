@@ -45,7 +45,7 @@ impl Coordinator {
 
     /// Pauses before something is repeated that replicas have refused for lack of room.
     pub(super) async fn await_burst(&self, time_left: Duration) {
-        Metrics::add(&self.flow().counters.requests_resent, 1);
+        Metrics::add(&self.metrics.requests_resent, 1);
         tracing::debug!("replicas had no room for a write, so it is repeated");
         let clock = self.world.clock();
         clock.sleep_until(clock.now() + (time_left / REPEAT_ONE_IN).min(REPEAT_PAUSE_MAX)).await;
@@ -73,7 +73,7 @@ impl Coordinator {
     }
 
     pub(super) fn refuse_late(&self) -> Error {
-        Metrics::add(&self.flow().counters.requests_shed, 1);
+        Metrics::add(&self.metrics.requests_shed, 1);
         let reason = format!("the links of {} are overloaded; try again later", self.node);
         Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Saturation)
     }

@@ -123,7 +123,7 @@ impl Coordinator {
         };
         if skipping.is_some() {
             probe("scan: tombstones are skipped by their digest");
-            Metrics::add(&self.flow().counters.tombstones_skipped, skipped_rows as u64);
+            Metrics::add(&self.metrics.tombstones_skipped, skipped_rows as u64);
         }
         if page.rows.is_empty() {
             page = Box::pin(self.skip_dead_rows((listing, registers), (page, &mut dead), level, started + timeout / 2))

@@ -40,7 +40,7 @@ impl Inquiries {
         }
         let earlier = self.0.extract_if(.., |(asked, ..)| *asked == node).find(|(_, number, _)| *number == about);
         let exchange = earlier.map_or_else(|| coordinator.exchanges.open(), |(.., exchange)| exchange);
-        Metrics::add(&coordinator.flow().counters.inquiries, 1);
+        Metrics::add(&coordinator.metrics().inquiries, 1);
         coordinator.flow().slow_nodes.bell.notify_one();
         coordinator.inquire(
             &exchange,

@@ -133,7 +133,7 @@ impl Outbox {
             // The values may still be on their way.
             delivery.is_ordered = true;
             world.network().send_with(Peer::Node(*node), frame.clone(), delivery);
-            Metrics::add(&self.replica.flow().counters.elided_bytes, saved as u64);
+            Metrics::add(&self.replica.metrics().elided_bytes, saved as u64);
         }
         true
     }

@@ -65,7 +65,7 @@ pub(crate) async fn publish(
             Ok(false) => {}
             Err(_) => {
                 probe("feed: retention fails");
-                Metrics::add(&context.flow.counters.feed_retention_failures, 1);
+                Metrics::add(&context.metrics.feed_retention_failures, 1);
             }
         }
     }

@@ -63,7 +63,7 @@ pub(super) async fn expire(shard: &mut ShardWriter<'_>, limits: ShardLimits, is_
     }
     if evicted > 0 {
         probe("feed: the size limit removes segments");
-        Metrics::add(&shard.feed.target.coordinator.flow().counters.feed_segments_evicted, evicted);
+        Metrics::add(&shard.feed.target.coordinator.metrics().feed_segments_evicted, evicted);
     }
     delete_removed(shard).await?;
     Ok(shard.head.first() == most || (limits.max_bytes.is_some() && !shard.head.is_counted()))

@@ -102,7 +102,7 @@ impl RunReader<'_> {
             && self.has_own_head(shard, end).await
         {
             probe("feed: a reader relies on another's read of a head");
-            Metrics::add(&self.context.flow.counters.feed_polls_shared, 1);
+            Metrics::add(&self.context.metrics.feed_polls_shared, 1);
             return Ok(Some(Run { changes: Vec::new(), next: from, is_at_end: true }));
         }
         let (head, version) = head(&self.feed, shard).await?;

@@ -13,9 +13,9 @@
 
 mod backlog;
 mod budgets;
-mod counters;
 mod distance;
 mod gate;
+mod loss_log;
 mod node_admission;
 mod refusal;
 pub(crate) mod replica_admission;
@@ -33,7 +33,6 @@ use parking_lot::Mutex;
 
 pub(crate) use self::backlog::Backlogs;
 pub(crate) use self::budgets::{Budgets, ReadBudget};
-pub(crate) use self::counters::Counters;
 pub(crate) use self::gate::{Gate, Work};
 pub(crate) use self::node_admission::{Admission, Class};
 pub(crate) use self::refusal::Refusal;
@@ -48,9 +47,9 @@ pub(crate) use self::working::{InProgress, Working};
 pub(crate) struct Flow {
     pub(crate) backlogs: Mutex<Backlogs>,
     pub(crate) budgets: Budgets,
-    pub(crate) counters: Counters,
     pub(crate) failed_jobs: stormglass_world::failed_jobs::FailedJobs,
     pub(crate) gate: Gate,
+    pub(crate) loss_log: loss_log::LossLog,
     pub(crate) row_sizes: row_sizes::RowSizes,
     pub(crate) slow_nodes: SlowNodes,
     pub(crate) working: Arc<Working>,

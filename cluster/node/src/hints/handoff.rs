@@ -240,7 +240,7 @@ impl HintReplay {
         let has_queue = |node: &NodeId| coordinator.has_queue(*node);
         while clock.now() < until && coordinator.placement().members().iter().any(has_queue) {
             probe("hints: a replay waits for clients' frames");
-            Metrics::add(&self.context.flow.counters.hint_replays_paused, 1);
+            Metrics::add(&self.context.metrics.hint_replays_paused, 1);
             clock.sleep_until(until.min(clock.now() + REPLAY_INTERVAL)).await;
         }
     }

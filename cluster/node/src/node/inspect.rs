@@ -30,11 +30,16 @@ impl Node {
         &self.context().metrics
     }
 
-    /// The counters of flow control, each with its name and description.
-    pub fn flow_counters(&self) -> Vec<(&'static str, &'static str, u64)> {
+    /// All counters, also those of the network and the metadata group, each with its name and description.
+    pub fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
         let context = self.context();
         let moves_deferred = context.group.moves_deferred();
-        context.flow.counters.described(context.world.network().frames_dropped(), moves_deferred)
+        let frames_dropped = context.world.network().frames_dropped();
+        let mut counters = context.metrics.described();
+        counters.push(("frames_dropped", "Frames that expired in a send queue, or did not fit.", frames_dropped));
+        let description = "Epochs of a rebalance that this metadata leader deferred during an overload.";
+        counters.push(("moves_deferred", description, moves_deferred));
+        counters
     }
 
     /// The nodes that have lost their roles because they are much slower than the others. This node may be one.
@@ -131,7 +136,7 @@ impl Node {
     pub fn take_sample(&self) {
         self.parts.service.handlers.monitor.take_sample(self.memory_bytes());
         self.parts.service.handlers.monitor.statistics.requests.end_interval();
-        self.context().flow.counters.log(self.context().world.network().frames_dropped());
+        self.context().flow.loss_log.log(self.metrics(), self.context().world.network().frames_dropped());
     }
 
     /// How close the engine is to throttling writes, by cause.

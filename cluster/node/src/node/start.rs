@@ -123,7 +123,7 @@ impl Parts {
         let node = Self { is_file_copy, ..Self::assemble(world, config, opened, placement, epochs, group).await? };
         if is_file_copy {
             probe("startup: the data directory is a copy of files");
-            Metrics::add(&node.context.flow.counters.file_copies, 1);
+            Metrics::add(&node.context.metrics.file_copies, 1);
             tracing::warn!(
                 "the data directory is a copy of files; the node serves once the other voters, if it has any, have said \
                  whether it lacks writes. If most voters are lost, run `stormglass cluster recover`, if possible on a node \

@@ -25,7 +25,7 @@ pub(crate) async fn serve_with_digests(
     let (elisions, saved) = elide(reply.rows_mut(), &digests.known, header.request);
     if saved > 0 {
         probe("digests: a reply leaves out a value");
-        Metrics::add(&replica.flow().counters.elided_bytes, saved as u64);
+        Metrics::add(&replica.metrics.elided_bytes, saved as u64);
     }
     ReplicaReply { elisions, ..reply }
 }
@@ -34,7 +34,7 @@ pub(crate) async fn serve_with_digests(
 pub(super) fn omit_known_row(replica: &Replica, claim: &Claim, reply: &mut ReplicaReply) {
     if let Some(row) = reply.row.take_if(|row| Some(claim.digest(row)) == claim.known_row) {
         probe("digests: a reply leaves out the proposer's row");
-        Metrics::add(&replica.flow().counters.elided_bytes, row.len() as u64);
+        Metrics::add(&replica.metrics.elided_bytes, row.len() as u64);
         reply.has_known_row = true;
     }
 }

@@ -249,6 +249,10 @@ impl Replica {
         &self.load
     }
 
+    pub(crate) fn metrics(&self) -> &Metrics {
+        &self.metrics
+    }
+
     pub(crate) fn flow(&self) -> &Arc<Flow> {
         &self.flow
     }

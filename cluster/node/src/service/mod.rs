@@ -190,7 +190,7 @@ impl Service {
         if let Some(work) = weight::work(&self.context, &request, &call) {
             pass = flow.gate.try_enter(work, arrived);
             if pass.is_none() {
-                Metrics::add(&flow.counters.requests_queued, 1);
+                Metrics::add(&metrics.requests_queued, 1);
                 if is_starting {
                     Box::pin(self.await_confirmation(work.timeout / 2)).await;
                 }
@@ -257,7 +257,7 @@ impl Service {
 
     fn shed(&self) -> Error {
         probe("admission: a request is refused");
-        Metrics::add(&self.context.flow.counters.requests_shed, 1);
+        Metrics::add(&self.context.metrics.requests_shed, 1);
         Metrics::add(&self.context.metrics.client_overloaded, 1);
         let reason = "the cluster is overloaded; try again later";
         Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Saturation)

@@ -72,6 +72,48 @@ counters! {
     frames_malformed,
     /// Replies that arrived after their request had ended.
     replies_late,
+    /// Requests that waited for admission.
+    requests_queued,
+    /// Requests refused after waiting for admission or memory.
+    requests_shed,
+    /// Replica reads repeated with a larger memory reservation.
+    reads_enlarged,
+    /// Questions to another node about an unanswered request.
+    inquiries,
+    /// Requests that were sent to another node again, because they were lost or found no memory there.
+    requests_resent,
+    /// Times that this node found a node much slower than the rest.
+    slow_nodes_found,
+    /// Bytes of values that were not sent to a node that had them.
+    elided_bytes,
+    /// Segments that a feed's size limit removed before their retention.
+    feed_segments_evicted,
+    /// Failed attempts to remove the old segments of a feed shard.
+    feed_retention_failures,
+    /// Tombstones that scans passed by their digest, without comparing them.
+    tombstones_skipped,
+    /// Polls of an idle feed shard that another reader's poll answered.
+    feed_polls_shared,
+    /// Transactions that this node has committed as their coordinator.
+    transactions_committed,
+    /// Transactions that a condition, a unique index or a conflict has cancelled.
+    transactions_cancelled,
+    /// Attempts of transactions that a competing request has aborted.
+    transactions_aborted,
+    /// Transactions that this node has finished because their coordinator was dead or slow.
+    transactions_recovered,
+    /// Failed steps of background jobs, which are retried; the log names them.
+    background_failures,
+    /// Pauses of a replay of hints, because client requests were queued for a link.
+    hint_replays_paused,
+    /// Questions for the replicas' highest timestamps, each shared by the writes that waited.
+    stamp_bound_questions,
+    /// Writes that read their key to find its highest timestamp, because a replica's bound did not serve.
+    stamps_asked_by_key,
+    /// Whether this process has started on a copy of the node's files.
+    file_copies,
+    /// Times that a request found its key held by a transaction.
+    intents_met,
 }
 
 impl Metrics {

@@ -131,7 +131,7 @@ impl SlowNodeDetector {
         let before = flow.slow_nodes.all();
         for node in slow.difference(&before) {
             probe("slow nodes: a node is found to be slow");
-            Metrics::add(&flow.counters.slow_nodes_found, 1);
+            Metrics::add(&self.context.metrics.slow_nodes_found, 1);
             tracing::warn!(
                 "{node} is down or much slower than the others, and loses its roles; check its disk, link and processors"
             );

@@ -54,7 +54,7 @@ pub(crate) fn spawn<K: Worker>(context: &NodeContext, mut worker: K) {
 
 /// Counts and logs a failed step of a job, which will be retried.
 pub(crate) fn report_failure(context: &NodeContext, job: &'static str, reason: &dyn Display) {
-    Metrics::add(&context.flow.counters.background_failures, 1);
+    Metrics::add(&context.metrics.background_failures, 1);
     if context.flow.failed_jobs.should_log(job, context.world.clock().now()) {
         tracing::warn!("{job} failed and will be retried: {reason}");
     }

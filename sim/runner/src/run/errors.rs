@@ -1,5 +1,5 @@
 //! The error codes and causes of a history's failed operations.
-//! A released `Outcome` holds only a message and cannot grow, so they are kept beside the history, by operation id.
+//! A history is independent of the database and its codes, so they are kept beside it, by operation id.
 
 use std::collections::BTreeMap;
 

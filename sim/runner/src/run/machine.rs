@@ -229,8 +229,7 @@ impl Machine {
         let mut slot = self.lock();
         slot.world = None;
         if let Some(node) = slot.serving.take() {
-            let of_flow = node.flow_counters().into_iter().map(|(name, _, count)| (name, count));
-            for (name, count) in node.metrics().all().into_iter().chain(of_flow) {
+            for (name, _, count) in node.counters() {
                 *slot.counters.entry(name).or_default() += count;
             }
             let engine = node.engine_statistics();

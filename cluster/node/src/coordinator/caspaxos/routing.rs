@@ -189,7 +189,7 @@ impl Routed<'_> {
             }
             if event == Event::Lost {
                 probe("forwarding: a request is sent again");
-                Metrics::add(&self.context.flow.counters.requests_resent, 1);
+                Metrics::add(&self.context.metrics.requests_resent, 1);
                 self.send(node, now);
             } else if let Some((Some(sent), _)) = self.attempts.last() {
                 inquiries.ask(coordinator, node, sent.number(), Lane::Request);

@@ -124,7 +124,7 @@ impl Coordinator {
         while self.backlogs().late_bytes(shard, clock.now()) > bytes_max {
             probe("feed: a backlog delays a write");
             if clock.now() >= until {
-                Metrics::add(&self.flow().counters.requests_shed, 1);
+                Metrics::add(&self.metrics.requests_shed, 1);
                 let reason = "the keyspace is overloaded: its change feed is behind; try again later";
                 return Err(Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog));
             }

@@ -257,7 +257,7 @@ impl<'c> Votes<'c> {
         if self.held.contains_key(&node) {
             return Ok(());
         }
-        Metrics::add(&coordinator.flow().counters.requests_resent, 1);
+        Metrics::add(&coordinator.metrics().requests_resent, 1);
         if !is_repeatable(&self.request) {
             probe("paxos: a prepare times out and is retried");
             return Err(Round::Silence);

@@ -140,7 +140,7 @@ impl Coordinator {
         let clock = self.world.clock();
         self.outbox.gather().await;
         let mut waiters = std::mem::take(&mut self.questions.next().waiters);
-        Metrics::add(&self.flow().counters.stamp_bound_questions, 1);
+        Metrics::add(&self.metrics.stamp_bound_questions, 1);
         let mut silent = Nodes::new();
         for node in waiters.iter().flat_map(|waiter| &waiter.replicas) {
             if !silent.contains(node) {

@@ -194,7 +194,7 @@ impl Coordinator {
         level: Level,
         deadline: Instant,
     ) -> Result<Option<Stamp>, NotStamped> {
-        Metrics::add(&self.flow().counters.stamps_asked_by_key, 1);
+        Metrics::add(&self.metrics.stamps_asked_by_key, 1);
         let mut highest = None;
         let mut from = key.clone();
         loop {

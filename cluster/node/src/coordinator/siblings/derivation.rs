@@ -149,7 +149,7 @@ impl Coordinator {
                 }
                 Some(Sought::Missing) => {
                     probe("siblings: a lost update is sent again");
-                    Metrics::add(&self.flow().counters.requests_resent, 1);
+                    Metrics::add(&self.metrics.requests_resent, 1);
                     is_resent = true;
                     self.ask(&exchange, &[node], &request, deadline);
                 }

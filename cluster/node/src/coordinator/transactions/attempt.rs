@@ -76,7 +76,7 @@ pub(super) async fn run(
     let settled_at = attempt.is_in_doubt.then(|| plan.deadline + context.config.max_clock_offset);
     Leftovers { keys: Vec::from_iter(attempt.held), settled_at, running }.spawn(context).await;
     let reply = result?;
-    let counters = &context.flow.counters;
+    let counters = &context.metrics;
     match &reply {
         None => Metrics::add(&counters.transactions_aborted, 1),
         Some(reply) if reply.is_replay => {}

@@ -82,7 +82,7 @@ pub(crate) async fn finish_abandoned(context: &NodeContext, id: TransactionId) -
         probe("transaction: a worker finishes a committed one");
     }
     finish(context, &records, (id, record.status()), &record.keys).await?;
-    Metrics::add(&context.flow.counters.transactions_recovered, 1);
+    Metrics::add(&context.metrics.transactions_recovered, 1);
     Ok(())
 }
 

@@ -83,7 +83,7 @@ pub(crate) fn pass<'a>(
         match obstacle {
             Ended::Blocked(Some(holder)) => {
                 probe("transaction: a write meets an intent");
-                Metrics::add(&context.flow.counters.intents_met, 1);
+                Metrics::add(&context.metrics.intents_met, 1);
                 let id = holder.transaction;
                 let (wounds, waits) = match approach {
                     Approach::Competing(own) => {
@@ -109,7 +109,7 @@ pub(crate) fn pass<'a>(
             }
             Ended::Covered(current, intent) => {
                 probe("transaction: a read meets an intent");
-                Metrics::add(&context.flow.counters.intents_met, 1);
+                Metrics::add(&context.metrics.intents_met, 1);
                 context.stall("a read stalls before it asks about an intent").await;
                 let id = intent.holder.transaction;
                 let has_expired =
