@@ -5,7 +5,8 @@
 //!
 //! ```text
 //!   command_line                                           the top-level commands and their help
-//!   bench, demo, experiment, zipf                          generate load
+//!   bench, demo, experiment                                generate load
+//!   load, zipf                                             their concurrent clients, and skewed keys
 //!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
 //!   security, manuals                                      certificates and principals; generated files
 //!   bulk                                                   batches, import and export
@@ -37,6 +38,7 @@ mod error;
 mod experiment;
 mod files;
 mod keyspace;
+mod load;
 mod manuals;
 mod output;
 mod security;

@@ -27,6 +27,7 @@ use super::table::{Cell, Table, grouped};
 use super::{Common, Workplace};
 use crate::connection::connect;
 use crate::error::Failed;
+use crate::load::{Load, Plan};
 
 #[derive(Debug, Args)]
 #[command(
@@ -255,29 +256,26 @@ async fn write(
     json: bool,
     cell: impl Fn(u64) -> (Address, Bytes) + Copy + Send + 'static,
 ) -> Result<(), Failed> {
-    let bar = progress("write", cells, json);
-    let writers = (0..CLIENTS).map(|writer| {
-        let bar = bar.clone();
+    let rows = cells.div_ceil(IN_ROW);
+    let plan = Plan { operations: rows, progress: progress("write", rows, json), ..Plan::default() };
+    let mut load = Load::start(plan, 0..CLIENTS, |_, turns| {
         let address = address.to_string();
         let keyspace = keyspace.to_string();
-        tokio::spawn(async move {
+        async move {
             let client = connect(&address).await?.keyspace(&keyspace);
             // Each row has one writer, which writes the older cells first.
-            for first in (writer * IN_ROW..cells).step_by((CLIENTS * IN_ROW) as usize) {
+            while let Some(turn) = turns.next().await {
+                let first = turn.number * IN_ROW;
                 for number in first..cells.min(first + IN_ROW) {
                     let (address, value) = cell(number);
                     client.put_cell(&address, value).timeout(PATIENCE).await?;
-                    bar.inc(1);
                 }
+                turns.end(turn, &Ok(())).await;
             }
-            Ok::<_, Failed>(())
-        })
+            Ok(())
+        }
     });
-    for writer in writers.collect::<Vec<_>>() {
-        writer.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??;
-    }
-    bar.finish_and_clear();
-    Ok(())
+    load.join().await.map(drop)
 }
 
 /// Stops the node, compacts it into one level and restarts it. Returns a client and the size of the tables.

@@ -7,8 +7,6 @@
 
 use std::path::Path;
 use std::process::ExitCode;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use clap::Args;
@@ -22,6 +20,7 @@ use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
 use crate::connection::connect;
 use crate::error::Failed;
+use crate::load::{Load, Plan};
 
 #[derive(Debug, Args)]
 #[command(
@@ -69,29 +68,22 @@ pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Fai
     nodes.kill(away);
     let bar = progress("changes", arguments.changes, json);
     let table = Table::new("Settings are changed, each time by a new client.", COLUMNS, json);
-    let made = Arc::new(AtomicU64::new(0));
     let mut rows = Vec::new();
     for tenth in 1..=10 {
         let begun = Instant::now();
-        let before = made.load(Ordering::Acquire);
+        let before = arguments.changes * (tenth - 1) / 10;
         let until = arguments.changes * tenth / 10;
-        let clients = (0..arguments.at_once).map(|_| {
-            let made = made.clone();
-            let address = nodes.addresses[&first].clone();
-            tokio::spawn(async move {
-                loop {
-                    let number = made.fetch_add(1, Ordering::AcqRel);
-                    if number >= until {
-                        made.fetch_sub(1, Ordering::AcqRel);
-                        return;
+        let mut load =
+            Load::start(Plan { operations: until - before, ..Plan::default() }, 0..arguments.at_once, |_, turns| {
+                let address = nodes.addresses[&first].clone();
+                async move {
+                    while let Some(turn) = turns.next().await {
+                        change(&address, before + turn.number).await;
                     }
-                    change(&address, number).await;
+                    Ok(())
                 }
-            })
-        });
-        for client in clients.collect::<Vec<_>>() {
-            client.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))?;
-        }
+            });
+        load.join().await?;
         bar.set_position(until);
         let rate = (until - before) as f64 / begun.elapsed().as_secs_f64();
         let resident = Resident::of(nodes.process(first))?.now;

@@ -10,7 +10,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;
 
 use clap::Args;
@@ -24,6 +23,7 @@ use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
 use crate::connection::connect;
 use crate::error::Failed;
+use crate::load::{self, Load, Turns};
 
 #[derive(Debug, Args)]
 #[command(
@@ -60,13 +60,6 @@ const COLUMNS: &[Column] = &[
     ("changes", "changes", 9),
 ];
 
-/// What writers and killer share.
-#[derive(Default)]
-struct Shared {
-    is_over: AtomicBool,
-    changes: AtomicU64,
-}
-
 /// A writer's last acknowledged and last sent values.
 struct Written {
     acknowledged: u64,
@@ -78,9 +71,9 @@ pub(super) async fn run(arguments: &Failover, json: bool) -> Result<ExitCode, Fa
     let mut nodes = Nodes::start(arguments.nodes, &workplace.path)?;
     let addresses = nodes.addresses.clone();
     nodes.found(arguments.nodes, None, 64).await?;
-    let shared = Arc::new(Shared::default());
-    let writers: Vec<_> =
-        (0..arguments.writers).map(|writer| tokio::spawn(write(writer, addresses.clone(), shared.clone()))).collect();
+    let mut load = Load::start(load::Plan::default(), 0..arguments.writers, |writer, turns| {
+        write(writer, addresses.clone(), turns)
+    });
     let bar = progress("kill", arguments.kills, json);
     let table = Table::new("Leaders are killed while clients change settings.", COLUMNS, json);
     let mut gaps = Vec::new();
@@ -89,10 +82,10 @@ pub(super) async fn run(arguments: &Failover, json: bool) -> Result<ExitCode, Fa
         let (leader, _) = wait_for("a leader", async || leader(&addresses).await).await?;
         nodes.kill(leader);
         let killed_at = Instant::now();
-        let before = shared.changes.load(Ordering::Acquire);
+        let before = load.tally().ok;
         // Changes in flight at the kill may still complete. With two more per writer, at least one started after it.
         let enough = before + 2 * arguments.writers;
-        wait_for("the next change", async || (shared.changes.load(Ordering::Acquire) >= enough).then_some(())).await?;
+        wait_for("the next change", async || (load.tally().ok >= enough).then_some(())).await?;
         let gap = killed_at.elapsed();
         nodes.begin(leader, &workplace.path)?;
         let (next, term) = wait_for("a leader", async || leader_but(&addresses, leader).await).await?;
@@ -101,6 +94,7 @@ pub(super) async fn run(arguments: &Failover, json: bool) -> Result<ExitCode, Fa
         look_at_plans(&addresses, &mut plans).await;
         gaps.push(gap.as_millis() as u64);
         bar.inc(1);
+        let changes = load.tally().ok;
         table.row(&[
             Cell::count(kill),
             Cell::text(leader.to_string()),
@@ -108,14 +102,13 @@ pub(super) async fn run(arguments: &Failover, json: bool) -> Result<ExitCode, Fa
             Cell::count(term),
             Cell::count(epoch),
             Cell::count(gap.as_millis() as u64),
-            Cell::count(shared.changes.load(Ordering::Acquire)),
+            Cell::count(changes),
         ]);
     }
     bar.finish_and_clear();
-    shared.is_over.store(true, Ordering::Release);
+    load.stop();
     let mut lost = 0;
-    for (writer, handle) in writers.into_iter().enumerate() {
-        let written = handle.await.map_err(|error| Failed::environment(format!("a writer failed: {error}")))?;
+    for (writer, written) in load.join().await?.into_iter().enumerate() {
         let name = format!("w{writer}");
         let value = wait_for("the last value", async || setting(&addresses, &name).await).await?;
         lost += u64::from(!(written.acknowledged..=written.sent).contains(&value));
@@ -131,7 +124,7 @@ pub(super) async fn run(arguments: &Failover, json: bool) -> Result<ExitCode, Fa
         grouped(at(50)),
         grouped(at(90)),
         grouped(at(100)),
-        grouped(shared.changes.load(Ordering::Acquire)),
+        grouped(load.tally().ok),
         if lost == 0 { "none was lost".to_string() } else { format!("{lost} writers lost their last change") },
         plans.len(),
         if torn == 0 { "each the same on every node".to_string() } else { format!("{torn} not the same everywhere") },
@@ -185,24 +178,25 @@ async fn setting(addresses: &BTreeMap<NodeId, String>, name: &str) -> Option<u64
 }
 
 /// Repeatedly changes one setting through any node that responds.
-async fn write(writer: u64, addresses: BTreeMap<NodeId, String>, shared: Arc<Shared>) -> Written {
+async fn write(writer: u64, addresses: BTreeMap<NodeId, String>, turns: Arc<Turns>) -> Result<Written, Failed> {
     let mut written = Written { acknowledged: 0, sent: 0 };
     let mut turn = writer as usize;
-    while !shared.is_over.load(Ordering::Acquire) {
+    while !turns.is_stopped() {
         turn += 1;
         let address = addresses.values().nth(turn % addresses.len()).expect("there are nodes");
         let Ok(client) = connect(address).await else { continue };
-        while !shared.is_over.load(Ordering::Acquire) {
+        while let Some(change) = turns.next().await {
             written.sent += 1;
             let name = format!("w{writer}");
             let value = Some(written.sent.to_string());
             let set = Request::Change(Command::Set { name, value, expected: None });
-            if client.admin().timeout(ANSWER).metadata(set).await.is_err() {
+            let result = client.admin().timeout(ANSWER).metadata(set).await;
+            turns.end(change, &result).await;
+            if result.is_err() {
                 break;
             }
             written.acknowledged = written.sent;
-            shared.changes.fetch_add(1, Ordering::AcqRel);
         }
     }
-    written
+    Ok(written)
 }

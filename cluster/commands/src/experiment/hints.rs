@@ -12,7 +12,7 @@ use bytes::Bytes;
 use clap::Args;
 use stormglass_node::world::NodeId;
 
-use super::load::{fill, put};
+use super::fill::{fill, put};
 use super::nodes::{ANSWER, Nodes};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};

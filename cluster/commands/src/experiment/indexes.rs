@@ -9,7 +9,6 @@
 
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -20,12 +19,13 @@ use stormglass_node::client::{Client, Row};
 use stormglass_node::documents::IndexDefinition;
 use stormglass_node::metadata::{Command, Conflict, Keyspace, Kind, Request};
 
-use super::load::{key, put_each};
+use super::fill::{key, put_each};
 use super::nodes::{ANSWER, Nodes, PATIENCE, wait_for};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
 use crate::connection::connect;
 use crate::error::Failed;
+use crate::load::{Load, Plan, Tally, Turns};
 
 const KEYSPACE: &str = "people";
 
@@ -87,10 +87,6 @@ impl Known {
 struct Shared {
     nodes: Vec<String>,
     documents: Mutex<Vec<Known>>,
-    is_over: AtomicBool,
-    pause_micros: AtomicU64,
-    /// Write latencies since the last report, in microseconds.
-    took: Mutex<Vec<u64>>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -132,36 +128,24 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
     let count = arguments.documents;
     let groups = (count / OF_GROUP).max(1);
     let known = (0..count).map(|number| Known { group: number % groups, sent: 0, answered: 0 }).collect();
-    let shared = Arc::new(Shared {
-        nodes: all.clone(),
-        documents: Mutex::new(known),
-        is_over: AtomicBool::new(false),
-        pause_micros: AtomicU64::new(0),
-        took: Mutex::default(),
-    });
+    let shared = Arc::new(Shared { nodes: all.clone(), documents: Mutex::new(known) });
     let first = Arc::new(move |number| document(number, count, number % groups));
     put_each(KEYSPACE, &all, (0..count).collect(), first, json).await?;
-    let writers = (0..arguments.clients)
-        .map(|writer| tokio::spawn(write(writer, arguments.clients, arguments.common.seed, shared.clone())));
-    let writers: Vec<_> = writers.collect();
+    let mut load = Load::start(Plan::default(), 0..arguments.clients, |writer, turns| {
+        write(writer, arguments.clients, arguments.common.seed, shared.clone(), turns)
+    });
 
     let table = Table::new("An index is built while clients write.", COLUMNS, json);
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    lock(&shared.took).clear();
-    tokio::time::sleep(Duration::from_secs(3)).await;
-    let most = (std::mem::take(&mut *lock(&shared.took)).len() as u64 / 3).max(1);
-    shared.pause_micros.store(arguments.clients * 2_000_000 / most, Ordering::Release);
+    let rate = load.halve_rate().await;
     let mut rng = Rng::from_seed(arguments.common.seed).fork("queries");
-    let mut wrong = ask(&table, "one index", "owner", &shared, &mut rng, Until::Seconds(5)).await?;
+    let mut wrong = ask(&table, "one index", "owner", &shared, &load, &mut rng, Until::Seconds(5)).await?;
     change(create("by-group", "group")).await?;
     let started = Instant::now();
-    wrong += ask(&table, "another is built", "owner", &shared, &mut rng, Until::Built).await?;
+    wrong += ask(&table, "another is built", "owner", &shared, &load, &mut rng, Until::Built).await?;
     let built = started.elapsed().as_secs_f64();
-    wrong += ask(&table, "both, the new asked", "group", &shared, &mut rng, Until::Seconds(10)).await?;
-    shared.is_over.store(true, Ordering::Release);
-    for writer in writers {
-        writer.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??;
-    }
+    wrong += ask(&table, "both, the new asked", "group", &shared, &load, &mut rng, Until::Seconds(10)).await?;
+    load.stop();
+    load.join().await?;
     let mut row_bytes = 0;
     let mut entry_bytes = 0;
     for node in &all {
@@ -175,7 +159,7 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
         "An index over {} documents was built in {built:.1} s while {} writes per second continued; {}. Its \
          write overhead is {:.0}%, in bytes.",
         grouped(count),
-        grouped(most / 2),
+        grouped(rate),
         if wrong == 0 {
             "no answer was wrong".to_string()
         } else {
@@ -187,28 +171,24 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
 }
 
 /// Moves this writer's documents to other groups.
-async fn write(writer: u64, writers: u64, seed: u64, shared: Arc<Shared>) -> Result<(), Failed> {
+async fn write(writer: u64, writers: u64, seed: u64, shared: Arc<Shared>, turns: Arc<Turns>) -> Result<(), Failed> {
     let mut rng = Rng::from_seed(seed).fork(&format!("writer {writer}"));
     let count = lock(&shared.documents).len() as u64;
     let groups = shared.groups();
     let client = client(&shared.nodes[writer as usize % shared.nodes.len()]).await?;
-    while !shared.is_over.load(Ordering::Acquire) {
+    while let Some(turn) = turns.next().await {
         let number = (rng.below(count) / writers * writers + writer).min(count - 1);
         if number % writers != writer {
             continue;
         }
         let group = rng.below(groups);
-        let started = Instant::now();
         lock(&shared.documents)[number as usize].sent += 1;
         client.put(key(number), document(number, count, group)).timeout(PATIENCE).await?;
         {
             let known = &mut lock(&shared.documents)[number as usize];
             (known.answered, known.group) = (known.answered + 1, group);
         }
-        let took = started.elapsed();
-        lock(&shared.took).push(took.as_micros() as u64);
-        let pause = Duration::from_micros(shared.pause_micros.load(Ordering::Acquire));
-        tokio::time::sleep(pause.saturating_sub(took)).await;
+        turns.end(turn, &Ok(())).await;
     }
     Ok(())
 }
@@ -227,6 +207,7 @@ async fn ask(
     phase: &str,
     path: &str,
     shared: &Shared,
+    load: &Load<()>,
     rng: &mut Rng,
     until: Until,
 ) -> Result<u64, Failed> {
@@ -237,9 +218,9 @@ async fn ask(
         })
         .await?;
     }
-    lock(&shared.took).clear();
+    load.take_tally();
     let started = Instant::now();
-    let mut queries = Vec::new();
+    let mut queries = Tally::default();
     let mut found = 0;
     let mut wrong = 0;
     loop {
@@ -255,24 +236,19 @@ async fn ask(
         }
         let asked = Instant::now();
         let (count, mistakes) = query(&client, path, shared, rng).await?;
-        queries.push(asked.elapsed().as_micros() as u64);
+        queries.add(asked.elapsed(), None);
         (found, wrong) = (found + count, wrong + mistakes);
     }
-    let mut writes = std::mem::take(&mut *lock(&shared.took));
-    writes.sort_unstable();
-    queries.sort_unstable();
-    let at = |took: &[u64], percent: usize| {
-        took.get(took.len().saturating_sub(1) * percent / 100).copied().unwrap_or(0) as f64 / 1_000.0
-    };
+    let writes = load.take_tally();
     table.row(&[
         Cell::text(phase),
         Cell::number(started.elapsed().as_secs_f64(), 1),
-        Cell::count(writes.len() as u64),
-        Cell::number(at(&writes, 50), 1),
-        Cell::number(at(&writes, 99), 1),
-        Cell::count(queries.len() as u64),
+        Cell::count(writes.ok),
+        Cell::number(writes.millis(0.5), 1),
+        Cell::number(writes.millis(0.99), 1),
+        Cell::count(queries.ok),
         Cell::count(found),
-        Cell::number(at(&queries, 50), 1),
+        Cell::number(queries.millis(0.5), 1),
         Cell::count(wrong),
     ]);
     Ok(wrong)

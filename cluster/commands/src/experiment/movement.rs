@@ -9,7 +9,6 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -21,13 +20,14 @@ use stormglass_node::metadata::{Balance, Command, Metadata, Request};
 use stormglass_node::world::NodeId;
 use stormglass_server::members::members;
 
-use super::load::{CLIENTS, fill, key};
+use super::fill::{CLIENTS, fill, key};
 use super::measure::progress;
 use super::nodes::{ANSWER, Nodes, PATIENCE, wait_for};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
 use crate::connection::connect;
 use crate::error::Failed;
+use crate::load::{Load, Plan, Tally, Turns};
 
 #[derive(Debug, Args)]
 #[command(
@@ -68,31 +68,12 @@ struct Shared {
     addresses: BTreeMap<NodeId, String>,
     /// The current members, which clients send requests to.
     asked: Mutex<Vec<NodeId>>,
-    is_over: AtomicBool,
-    /// The pause between one client's requests, in microseconds.
-    pause_micros: AtomicU64,
-    seen: Mutex<ClientResults>,
-}
-
-/// Client results since the last report.
-#[derive(Default)]
-struct ClientResults {
-    requests: u64,
-    succeeded: u64,
-    /// Latencies of successful requests, in microseconds.
-    took: Vec<u64>,
-    /// Reads that missed an acknowledged write.
-    missing: u64,
 }
 
 impl Shared {
     fn address(&self, turn: usize) -> String {
         let asked = self.asked.lock();
         self.addresses[&asked[turn % asked.len()]].clone()
-    }
-
-    fn seen(&self) -> ClientResults {
-        std::mem::take(&mut *self.seen.lock())
     }
 }
 
@@ -102,30 +83,18 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
     let addresses = nodes.addresses.clone();
     nodes.found(5, Some(3), 256).await?;
     let first: Vec<NodeId> = (1..=5).map(NodeId).collect();
-    let shared = Arc::new(Shared {
-        addresses: addresses.clone(),
-        asked: Mutex::new(first),
-        is_over: AtomicBool::new(false),
-        pause_micros: AtomicU64::new(0),
-        seen: Mutex::default(),
-    });
+    let shared = Arc::new(Shared { addresses: addresses.clone(), asked: Mutex::new(first) });
     let filled: Vec<String> = (1..=5).map(|node| addresses[&NodeId(node)].clone()).collect();
     fill(arguments.keys, arguments.value_bytes, &filled, json).await?;
-    let writers: Vec<_> = (0..arguments.clients)
-        .map(|client| tokio::spawn(write(client, arguments.value_bytes, arguments.common.seed, shared.clone())))
-        .collect();
+    let mut load = Load::start(Plan::default(), 0..arguments.clients, |client, turns| {
+        write(client, arguments.value_bytes, arguments.common.seed, shared.clone(), turns)
+    });
     let table = Table::new("Nodes join, leave and die under client load.", COLUMNS, json);
-    // Measure the peak rate; clients then run at half of it.
+    load.halve_rate().await;
     tokio::time::sleep(Duration::from_secs(1)).await;
-    drop(shared.seen());
+    load.take_tally();
     tokio::time::sleep(Duration::from_secs(3)).await;
-    let most = shared.seen().succeeded.max(1) / 3;
-    shared.pause_micros.store(arguments.clients * 2_000_000 / most.max(1), Ordering::Release);
-    let mut missing = 0;
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    drop(shared.seen());
-    tokio::time::sleep(Duration::from_secs(3)).await;
-    missing += tell(&table, "nothing moves", 3.0, (0, 0), shared.seen());
+    tell(&table, "nothing moves", 3.0, (0, 0), &load.take_tally());
 
     let group = addresses[&NodeId(1)].clone();
     let change = async |command: Command| -> Result<(), Failed> {
@@ -155,7 +124,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
             shared.asked.lock().retain(|asked| *asked != NodeId(node));
         }
         let started = Instant::now();
-        drop(shared.seen());
+        load.take_tally();
         change(evenly.clone()).await?;
         while topology().await?.balance().evenly {
             if started.elapsed() > PATIENCE * 10 {
@@ -167,16 +136,14 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
         let after = topology().await?;
         let moved = (arrived(&before, &after), least(&before, &after));
         copied = (copied.0 + moved.0, copied.1 + moved.1);
-        missing += tell(&table, phase, started.elapsed().as_secs_f64(), moved, shared.seen());
+        tell(&table, phase, started.elapsed().as_secs_f64(), moved, &load.take_tally());
         if let Some(node) = leaves {
             change(Command::RemoveNode { node: NodeId(node) }).await?;
         }
         shared.asked.lock().extend(joins.iter().map(|node| NodeId(*node)));
     }
-    shared.is_over.store(true, Ordering::Release);
-    for writer in writers {
-        missing += writer.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))?;
-    }
+    load.stop();
+    let mut missing: u64 = load.join().await?.into_iter().sum();
     missing += count_missing(arguments, &shared, json).await?;
     let placement = topology().await?;
     let held: Vec<usize> = placement.planned(Balance::default()).nodes.values().map(|node| node.held).collect();
@@ -198,21 +165,17 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
     Ok(table.conclude(holds, &text))
 }
 
-/// Prints a row; returns how many reads missed something.
-fn tell(table: &Table, phase: &str, seconds: f64, (copied, least): (u64, u64), mut seen: ClientResults) -> u64 {
-    seen.took.sort_unstable();
-    let at = |percent: usize| seen.took.get(seen.took.len().saturating_sub(1) * percent / 100).copied().unwrap_or(0);
+fn tell(table: &Table, phase: &str, seconds: f64, (copied, least): (u64, u64), tally: &Tally) {
     table.row(&[
         Cell::text(phase),
         Cell::number(seconds, 1),
         Cell::count(copied),
         Cell::count(least),
-        Cell::count(seen.requests),
-        Cell::percent(seen.succeeded as f64 / seen.requests.max(1) as f64, 2),
-        Cell::number(at(50) as f64 / 1_000.0, 1),
-        Cell::number(at(99) as f64 / 1_000.0, 1),
+        Cell::count(tally.operations()),
+        Cell::percent(tally.ok as f64 / tally.operations().max(1) as f64, 2),
+        Cell::number(tally.millis(0.5), 1),
+        Cell::number(tally.millis(0.99), 1),
     ]);
-    seen.missing
 }
 
 /// Replicas that a node holds now, and did not before.
@@ -235,79 +198,59 @@ fn least(before: &Metadata, after: &Metadata) -> u64 {
 
 /// Reads all keys at a quorum; returns how many have no value.
 async fn count_missing(arguments: &Movement, shared: &Arc<Shared>, json: bool) -> Result<u64, Failed> {
-    let bar = progress("read", arguments.keys, json);
-    let keys = arguments.keys;
-    let readers = (0..CLIENTS).map(|reader| {
-        let shared = shared.clone();
-        let bar = bar.clone();
-        tokio::spawn(async move {
-            let client = connect(&shared.address(reader as usize)).await?;
+    let plan = Plan { operations: arguments.keys, progress: progress("read", arguments.keys, json), ..Plan::default() };
+    let mut load =
+        Load::start(plan, (0..CLIENTS as usize).map(|reader| shared.address(reader)), |address, turns| async move {
+            let client = connect(&address).await?;
             let mut missing = 0;
-            for number in (reader..keys).step_by(CLIENTS as usize) {
-                let read = client.entry(key(number)).level(Level::Quorum).timeout(PATIENCE).await?;
-                missing += u64::from(read.values.is_empty());
-                bar.inc(1);
+            while let Some(turn) = turns.next().await {
+                let read = client.entry(key(turn.number)).level(Level::Quorum).timeout(PATIENCE).await;
+                turns.end(turn, &read).await;
+                missing += u64::from(read?.values.is_empty());
             }
-            Ok::<_, Failed>(missing)
-        })
-    });
-    let mut missing = 0;
-    for reader in readers.collect::<Vec<_>>() {
-        missing += reader.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??;
-    }
-    bar.finish_and_clear();
-    Ok(missing)
+            Ok(missing)
+        });
+    Ok(load.join().await?.into_iter().sum())
 }
 
-/// Writes and reads back this client's keys through any node that responds. Returns how many are missing at the end.
-async fn write(client: u64, value_bytes: u64, seed: u64, shared: Arc<Shared>) -> u64 {
+/// Writes and reads back this client's keys through any node that responds. Returns how many reads missed an acknowledged write.
+async fn write(
+    client: u64,
+    value_bytes: u64,
+    seed: u64,
+    shared: Arc<Shared>,
+    turns: Arc<Turns>,
+) -> Result<u64, Failed> {
     let mut rng = Rng::from_seed(seed).fork(&format!("client {client}"));
     let mut acknowledged = BTreeMap::new();
     let mut sent = 0_u64;
     let mut turn = client as usize;
     let padding = "v".repeat(value_bytes as usize);
     let own = |number: u64| Bytes::from(format!("own{client:04}/{number:03}"));
-    while !shared.is_over.load(Ordering::Acquire) {
+    let mut missing = 0;
+    while !turns.is_stopped() {
         turn += 1;
         let Ok(connection) = connect(&shared.address(turn)).await else { continue };
-        while !shared.is_over.load(Ordering::Acquire) {
-            let started = Instant::now();
+        while let Some(operation) = turns.next().await {
             let number = rng.below(100);
-            let is_read = rng.chance(1, 2);
-            let mut missing = 0;
-            let succeeded = if is_read {
-                let read = connection.entry(own(number)).level(Level::Quorum).timeout(ANSWER).await;
-                let found = read.as_ref().ok().and_then(|read| read.value()).and_then(|value| counter(value));
-                missing =
-                    u64::from(read.is_ok() && found.unwrap_or(0) < acknowledged.get(&number).copied().unwrap_or(0));
-                read.is_ok()
+            let result = if rng.chance(1, 2) {
+                connection.entry(own(number)).level(Level::Quorum).timeout(ANSWER).await.map(|read| {
+                    let found = read.value().and_then(|value| counter(value));
+                    missing += u64::from(found.unwrap_or(0) < acknowledged.get(&number).copied().unwrap_or(0));
+                })
             } else {
                 sent += 1;
                 let value = format!("{sent} {padding}");
-                let written = connection.put(own(number), value).level(Level::Quorum).timeout(ANSWER).await.is_ok();
-                if written {
+                connection.put(own(number), value).level(Level::Quorum).timeout(ANSWER).await.map(|_| {
                     acknowledged.insert(number, sent);
-                }
-                written
+                })
             };
-            let took = started.elapsed();
-            {
-                let mut seen = shared.seen.lock();
-                seen.requests += 1;
-                seen.missing += missing;
-                if succeeded {
-                    seen.succeeded += 1;
-                    seen.took.push(took.as_micros() as u64);
-                }
-            }
-            if !succeeded {
+            turns.end(operation, &result).await;
+            if result.is_err() {
                 break;
             }
-            let pause = Duration::from_micros(shared.pause_micros.load(Ordering::Acquire));
-            tokio::time::sleep(pause.saturating_sub(took)).await;
         }
     }
-    let mut missing = 0;
     for (number, last) in acknowledged {
         let mut found = None;
         let until = Instant::now() + PATIENCE;
@@ -319,7 +262,7 @@ async fn write(client: u64, value_bytes: u64, seed: u64, shared: Arc<Shared>) ->
         let value = found.and_then(|read| read.value().cloned());
         missing += u64::from(value.as_deref().and_then(counter).unwrap_or(0) < last);
     }
-    missing
+    Ok(missing)
 }
 
 fn counter(value: &[u8]) -> Option<u64> {

@@ -17,7 +17,7 @@ use stormglass_node::coordinator::Level;
 use stormglass_node::metadata::{Command, Keyspace};
 use stormglass_node::world::NodeId;
 
-use super::load::{fill, key};
+use super::fill::{fill, key};
 use super::measure::Resident;
 use super::nodes::{ANSWER, Nodes, PATIENCE};
 use super::table::{Cell, Column, Table};

@@ -14,7 +14,7 @@ use engine::quantity::format_bytes;
 use stormglass_node::world::NodeId;
 use stormglass_server::members::status_of;
 
-use super::load::{fill, put};
+use super::fill::{fill, put};
 use super::measure::processor_time;
 use super::nodes::{ANSWER, Nodes, wait_for};
 use super::table::{Cell, Column, Table, grouped};

@@ -1,5 +1,5 @@
 //! Loads the initial keys of a cluster experiment.
-//! It uses enough clients to keep three processes busy, and each writes every Nth key.
+//! It uses enough clients to keep three processes busy.
 
 use std::sync::Arc;
 
@@ -10,6 +10,7 @@ use super::measure::progress;
 use super::nodes::PATIENCE;
 use crate::connection::connect;
 use crate::error::Failed;
+use crate::load::{Load, Plan};
 
 /// Concurrent clients for loading and for the final reads.
 pub(super) const CLIENTS: u64 = 128;
@@ -40,25 +41,22 @@ pub(super) async fn put_each(
     value_of: ValueOf,
     json: bool,
 ) -> Result<(), Failed> {
-    let bar = progress("fill", keys.len() as u64, json);
+    let count = keys.len() as u64;
+    let plan = Plan { operations: count, progress: progress("fill", count, json), ..Plan::default() };
     let keys = Arc::new(keys);
-    let fillers = (0..CLIENTS as usize).map(|filler| {
-        let bar = bar.clone();
+    let mut load = Load::start(plan, nodes.iter().cycle().take(CLIENTS as usize).cloned(), |node, turns| {
         let value_of = value_of.clone();
         let keys = keys.clone();
-        let node = nodes[filler % nodes.len()].clone();
-        tokio::spawn(async move {
+        async move {
             let client = connect(&node).await?.keyspace(keyspace);
-            for number in keys.iter().skip(filler).step_by(CLIENTS as usize) {
-                client.put(key(*number), value_of(*number)).level(Level::Quorum).timeout(PATIENCE).await?;
-                bar.inc(1);
+            while let Some(turn) = turns.next().await {
+                let number = keys[turn.number as usize];
+                let written = client.put(key(number), value_of(number)).level(Level::Quorum).timeout(PATIENCE).await;
+                turns.end(turn, &written).await;
+                written?;
             }
-            Ok::<_, Failed>(())
-        })
+            Ok(())
+        }
     });
-    for filler in fillers.collect::<Vec<_>>() {
-        filler.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??;
-    }
-    bar.finish_and_clear();
-    Ok(())
+    load.join().await.map(drop)
 }
