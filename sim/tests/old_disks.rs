@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::config::NodeConfig;
-use cluster::metadata::{Answer, Metadata, OLDEST_SERVED_VERSION, Request};
+use cluster::metadata::{Answer, Command as Change, Metadata, OLDEST_SERVED_VERSION, Request};
 use cluster::node::Node;
 use serde::Deserialize;
 use serde_json::Value;
@@ -271,22 +271,32 @@ async fn open(simulator: Simulator, recording: Recording, disks: Vec<OldDisk>, c
     cluster.check_derived(&client).await;
 }
 
-fn open_all(condition: Condition) {
+fn unpack() -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     assert!(Command::new("tar").args(["-xf", ARCHIVE, "-C"]).arg(folder.path()).status().unwrap().success());
-    let sorted_folders = |parent: &Path| {
-        let mut folders: Vec<PathBuf> = parent.read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
-        folders.retain(|path| path.is_dir());
-        folders.sort();
-        folders
-    };
+    folder
+}
+
+fn sorted_folders(parent: &Path) -> Vec<PathBuf> {
+    let mut folders: Vec<PathBuf> = parent.read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
+    folders.retain(|path| path.is_dir());
+    folders.sort();
+    folders
+}
+
+fn read_cluster(folder: &Path) -> (Recording, Vec<OldDisk>) {
+    let recording = serde_json::from_slice(&std::fs::read(folder.join("writes.json")).unwrap()).unwrap();
+    (recording, sorted_folders(folder).iter().map(|root| OldDisk::read(root)).collect())
+}
+
+fn open_all(condition: Condition) {
+    let folder = unpack();
     let clusters = sorted_folders(folder.path());
     assert_eq!(clusters.len(), 54);
     let rounds = if condition == Condition::AllStart { 1 } else { crate::quick_or_thorough(1, 10) };
     for (seed, cluster) in (1..).zip(clusters.iter().cycle().take(rounds * clusters.len())) {
         println!("{} with seed {seed}", cluster.display());
-        let recording = serde_json::from_slice(&std::fs::read(cluster.join("writes.json")).unwrap()).unwrap();
-        let disks = sorted_folders(cluster).iter().map(|root| OldDisk::read(root)).collect();
+        let (recording, disks) = read_cluster(cluster);
         run_sealed(seed, move |simulator| open(simulator, recording, disks, condition));
     }
 }
@@ -304,4 +314,59 @@ fn every_old_cluster_opens_with_a_dead_member() {
 #[test]
 fn every_old_cluster_opens_under_crashes() {
     open_all(Condition::Crashes);
+}
+
+#[test]
+fn a_copy_from_before_the_upgrade_does_not_upgrade_the_cluster_again() {
+    let (recording, disks) = read_cluster(&unpack().path().join("v4-write-1"));
+    run_sealed(1, async move |simulator: Simulator| {
+        let cluster = Cluster::load(simulator, recording, disks).await;
+        let [upgraded, absent, copied] = &cluster.machines[..] else { panic!("not three nodes") };
+        copied.start();
+        cluster.simulator.sleep_micros(SECOND_MICROS).await;
+        copied.machine.kill();
+        let old_files = copied.machine.disk().copy();
+
+        upgraded.start();
+        copied.start();
+        let client = cluster.client(1, upgraded.config.node);
+        let change =
+            Request::Change(Change::Set { name: "new".to_string(), value: Some("1".to_string()), expected: None });
+        cluster.eventually("the change", async || client.admin().metadata(change.clone()).await).await;
+        upgraded.machine.kill();
+        copied.machine.kill();
+        copied.machine.disk().replace(Some(&old_files));
+        copied.machine.disk().copy_files();
+
+        absent.start();
+        copied.start();
+        cluster.simulator.sleep_micros(20 * SECOND_MICROS).await;
+        let client = cluster.client(2, absent.config.node);
+        assert!(client.admin().topology(false).await.is_err(), "the two have forked the metadata");
+        upgraded.start();
+        let read = Request::Read { prefix: "setting/new".to_string(), after: String::new(), stale: false };
+        let answer = cluster.eventually("the read", async || client.admin().metadata(read.clone()).await).await;
+        assert!(matches!(answer, Answer::Documents { documents, .. } if documents.len() == 1));
+        cluster.check_writes(&client).await;
+    });
+}
+
+#[test]
+fn a_cluster_whose_files_were_all_copied_is_upgraded() {
+    let (recording, disks) = read_cluster(&unpack().path().join("v4-lag-1"));
+    run_sealed(1, async move |simulator: Simulator| {
+        let cluster = Cluster::load(simulator, recording, disks).await;
+        // Each node records its files, and shuts down.
+        for machine in &cluster.machines {
+            let config = machine.config.clone();
+            let open_and_close = async move |world: NodeWorld| {
+                Node::start_as_configured(world, config, None).await.unwrap().close().await.unwrap();
+            };
+            machine.machine.start(open_and_close).join().await.unwrap();
+            machine.machine.kill();
+            machine.machine.disk().copy_files();
+        }
+        cluster.machines.iter().for_each(Machine::start);
+        cluster.check_writes(&cluster.client(1, NodeId(1))).await;
+    });
 }

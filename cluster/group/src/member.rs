@@ -237,7 +237,7 @@ impl Participant {
         let may_be_stale = self.may_be_stale.load(Ordering::Acquire) && !self.local.machine.is_leader();
         (may_be_stale || has_moved())
             && self.restored.is_none()
-            // Its checks need a placement.
+            // Its checks need a placement. Until then, `withholds_vote` applies.
             && !upgrade::is_pending(&self.local.metadata)
             // A new disk that is still replaying the log sees the records of its predecessor, and must go on.
             && self.local.members.get(&self.local.node).is_some_and(|own| own.disk == self.local.identity.disk)
@@ -316,6 +316,7 @@ impl Participant {
         self.forks.compare_with_leader(&self.local, &message, acknowledgements, is_provisional);
         if let Some(message) =
             self.rollbacks.filter(message, self.is_held_back()).filter(|_| self.forks.differs_at().is_none())
+            && !self.withholds_vote(&message.body)
         {
             let outputs = self.local.machine.receive(message);
             self.local.outputs.and_then(outputs);
@@ -366,6 +367,7 @@ impl Participant {
             && self.local.members.get(&from).is_some_and(|member| member.disk == peer.disk)
         {
             census.hear(from, peer.speaks, self.local.now());
+            census.hear_log(from, responder.state.map(|state| state.log).unwrap_or_default());
         }
         if let Some(state) = responder.state {
             self.survivors.hear(&self.local, from, peer, state);

@@ -1,8 +1,11 @@
 //! What a member does while its cluster is below version 5: it asks the others for their builds, and as the leader logs the upgrade.
 //! `upgrade/census.rs` decides when.
 
-use stormglass_metadata::Command;
+use std::sync::atomic::Ordering;
+
+use stormglass_metadata::{Command, LogPosition};
 use stormglass_model::outcome::{Error, ErrorCode};
+use stormglass_raft::MessageBody;
 
 use super::Participant;
 use crate::upgrade::{self, Census, Step};
@@ -21,7 +24,33 @@ impl Participant {
 
     /// Why the node does not serve, if its cluster has yet to be upgraded.
     pub(super) fn awaited_upgrade(&self) -> Option<String> {
-        self.upgrade_step().map(|step| step.reason(self.local.metadata.version()))
+        let reason = self.upgrade_step()?.reason(self.local.metadata.version());
+        if self.may_be_stale.load(Ordering::Acquire) {
+            return Some(format!(
+                "{reason}. The data directory is a copy of files, so it votes only once all voters are up"
+            ));
+        }
+        Some(reason)
+    }
+
+    /// Whether this member must ignore a message of an election, because it runs on a copy of its files from before the upgrade.
+    pub(super) fn withholds_vote(&self, message: &MessageBody) -> bool {
+        let local = &self.local;
+        let candidate = match *message {
+            MessageBody::PreVote { last_index, last_term } | MessageBody::Vote { last_index, last_term, .. } => {
+                LogPosition { term: last_term, index: last_index }
+            }
+            // As a candidate it counts its own vote.
+            MessageBody::PreVoted { .. } | MessageBody::Voted { .. } => local.log_position(),
+            _ => return false,
+        };
+        if !self.may_be_stale.load(Ordering::Acquire) || !upgrade::is_pending(&local.metadata) {
+            return false;
+        }
+        let (membership, _) = local.machine.log().membership();
+        let other_voters =
+            membership.nodes().into_iter().filter(|node| *node != local.node && membership.is_voter(*node));
+        !self.census.as_ref().is_some_and(|census| census.lacks_nothing(candidate, other_voters))
     }
 
     /// Fails for any change before the upgrade, and for the upgrade before it is due.

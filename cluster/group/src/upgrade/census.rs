@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_metadata::OLDEST_SERVED_VERSION;
+use stormglass_metadata::{LogPosition, OLDEST_SERVED_VERSION};
 use stormglass_protocol::wire::SPEAK_VERSION;
 use stormglass_world::{Instant, NodeId};
 
@@ -19,6 +19,8 @@ pub(crate) struct Census {
     began: Instant,
     /// When each member last answered, and its protocol version.
     answers: BTreeMap<NodeId, (Instant, u32)>,
+    /// Where the log of each member ended at its last answer.
+    logs: BTreeMap<NodeId, LogPosition>,
 }
 
 /// What the upgrade needs next.
@@ -34,11 +36,21 @@ pub(crate) enum Step {
 
 impl Census {
     pub(crate) fn new(now: Instant) -> Self {
-        Self { began: now, answers: BTreeMap::new() }
+        Self { began: now, answers: BTreeMap::new(), logs: BTreeMap::new() }
     }
 
     pub(crate) fn hear(&mut self, member: NodeId, speaks: u32, now: Instant) {
         self.answers.insert(member, (now, speaks));
+    }
+
+    pub(crate) fn hear_log(&mut self, member: NodeId, log: LogPosition) {
+        self.logs.insert(member, log);
+    }
+
+    /// Whether a node on an old copy of its files may help to elect a candidate with this log. It may have forgotten entries that it
+    /// has helped to commit, even the upgrade. Some other voter has those, so the candidate must lack nothing that any of them has.
+    pub(crate) fn lacks_nothing(&self, candidate: LogPosition, mut other_voters: impl Iterator<Item = NodeId>) -> bool {
+        other_voters.all(|voter| self.logs.get(&voter).is_some_and(|log| *log <= candidate))
     }
 
     /// `is_active` says whether a member has recently taken part in Raft.
@@ -79,7 +91,8 @@ impl Step {
         let names: Vec<String> = older.iter().map(ToString::to_string).collect();
         format!(
             "the cluster is at version {cluster_version}, which this build does not serve, and an older build still runs on \
-             {}. Stop all nodes, and start them with this build. To avoid the outage, upgrade all nodes to 0.1.5 and run its \
+             {}. Stop all nodes, and start them with this build; that cannot be undone, so take a backup first. To go back, stop \
+             the nodes of this build before the others. To avoid the outage, upgrade all nodes to 0.1.5 and run its \
              `stormglass cluster upgrade` first",
             names.join(", ")
         )
@@ -102,6 +115,17 @@ mod tests {
         assert_eq!(census.decide(OTHERS.into_iter(), |node| node == NodeId(3), START + SILENCE), Step::AwaitAnswers);
         census.hear(NodeId(3), SPEAK_VERSION, START);
         assert_eq!(census.decide(OTHERS.into_iter(), |_| true, START), Step::Commit);
+    }
+
+    #[test]
+    fn a_copy_elects_only_the_best_of_all_logs() {
+        let at = |term, index| LogPosition { term, index };
+        let mut census = Census::new(START);
+        census.hear_log(NodeId(2), at(3, 9));
+        assert!(!census.lacks_nothing(at(3, 9), OTHERS.into_iter()), "n3 has not answered");
+        census.hear_log(NodeId(3), at(4, 8));
+        assert!(!census.lacks_nothing(at(3, 9), OTHERS.into_iter()));
+        assert!(census.lacks_nothing(at(4, 8), OTHERS.into_iter()));
     }
 
     #[test]
