@@ -21,7 +21,7 @@
 //! The path of one read: the same route to R replicas, hedged to the others → the newest of R responses → written back until
 //! max(majority, N - R + 1) replicas hold it → the reply → read repair of other replicas that responded with a stale version.
 //!
-//! Only `world::real` and `launcher` use real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
+//! Of its own modules, only `launcher` uses the operating system. The crate does not depend on the simulator.
 
 pub mod backup;
 pub mod config;

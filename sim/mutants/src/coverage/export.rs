@@ -2,8 +2,8 @@
 //!
 //! ```text
 //!   record    one compiled function: its mangled name, its regions, how often each ran
-//!     <engine::db::Db<sim::..::World>>::get::<&[u8]>            engine/src/db/mod.rs:210   ╮ instances and bodies are one
-//!     <engine::db::Db<sim::..::World>>::get::{closure#0}        engine/src/db/mod.rs:210   ╯ function: Db::get
+//!     <engine::db::Db>::put::<&str>              engine/lsm/src/db/mod.rs:190   ╮ instances and bodies are one
+//!     <engine::db::Db>::put::{closure#0}         engine/lsm/src/db/mod.rs:190   ╯ function: Db::put
 //! ```
 //!
 //! A generic function has one record per instantiation and one for its definition; an async function's body is a closure. A line is covered

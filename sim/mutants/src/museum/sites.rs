@@ -23,7 +23,7 @@ const PACKAGES: &str = "engine/lsm/* cluster/node/* cluster/raft/* cluster/group
     cluster/protocol/*";
 
 /// Tests and explorers; code that serves the simulator; and code that runs only outside it.
-const LEFT_OUT: &str = "*tests.rs */tests/* */fuzzing/* */explore* */record/search.rs */memtable/atomics.rs \
+const LEFT_OUT: &str = "*tests.rs */tests/* */fuzzing/* */explore* */memtable/atomics.rs \
     */invariants* */shadow/* */group/src/sampling.rs */src/api/describe.rs */node/src/interceptor.rs \
     */lsm/src/blocking.rs */lsm/src/open.rs */lsm/src/inspect/* */node/src/config* */node/src/embedded.rs \
     */model/src/items/* */protocol/src/network/*";
