@@ -91,8 +91,10 @@ pub(crate) enum Command {
     /// Execute the runs of a parent process.
     #[command(hide = true)]
     Worker,
+    /// Run `cargo museum` in a checkout instead.
     #[command(hide = true, disable_help_flag = true)]
     Museum(Moved),
+    /// Run `cargo coverage` in a checkout instead.
     #[command(hide = true, disable_help_flag = true)]
     Coverage(Moved),
 }

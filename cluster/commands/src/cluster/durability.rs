@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::json;
-use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata};
+use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata, OLDEST_SERVED_VERSION};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
 use stormglass_node::wire::SPEAK_VERSION;
@@ -50,7 +50,13 @@ impl Transitions {
             let name = if name.is_empty() { "the default keyspace" } else { name };
             print(&format!("\nreplication of {} is changing from {now} to {target}", name.escape_debug()));
         }
-        if self.cluster_version < CLUSTER_VERSION {
+        if self.cluster_version < OLDEST_SERVED_VERSION {
+            print(&format!(
+                "\ncluster version {}: nodes of this build serve no data until it is upgraded;",
+                self.cluster_version
+            ));
+            print("see \"Upgrade by a full stop\" in the manual");
+        } else if self.cluster_version < CLUSTER_VERSION {
             print(&format!("\ncluster version {}: see `stormglass cluster upgrade --help`", self.cluster_version));
         }
     }
@@ -85,7 +91,7 @@ pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Faile
         for (node, member) in members {
             let not_joined = || {
                 let reason = format!(
-                    "{node} has not joined with this build yet: nothing was changed; if it has just started, try again"
+                    "{node} has not joined with this build yet: nothing was changed; upgrade it, or try again if it has just started"
                 );
                 Failed::new(ErrorCode::UpgradeRequired, reason)
             };

@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde_json::Value;
 use stormglass_node::client::Client;
 use stormglass_node::coordinator::{Demand, Shortfall, majority};
-use stormglass_node::metadata::{Keyspaces, Request};
+use stormglass_node::metadata::{Keyspaces, OLDEST_SERVED_VERSION, Request};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::Placement;
 use stormglass_node::world::NodeId;
@@ -76,7 +76,13 @@ pub async fn ok_to_stop(
     let nodes = summaries(&Roster::read(client, timeout).await?, connections).await;
     let voters = status_of(client, timeout).await?.voters;
     let cluster = Cluster { placement: &placement, keyspaces, voters: &voters, metadata_failure, nodes: &nodes };
-    let reasons = cluster.reasons_against(node, ignored);
+    let mut reasons = cluster.reasons_against(node, ignored);
+    if topology.version() < OLDEST_SERVED_VERSION {
+        reasons.push(format!(
+            "the cluster is at version {}, so the node would not serve with this build; upgrade by a full stop",
+            topology.version()
+        ));
+    }
     Ok(StopVerdict { node: node.to_string(), ok_to_stop: reasons.is_empty(), reasons })
 }
 
