@@ -164,6 +164,15 @@ pub(super) fn make_room_for_silent_damage(plan: &mut Scenario) {
         plan.faults.retain(|fault| !matches!(fault.action, Fault::Metadata(_)));
         plan.operator.access = false;
         plan.operator.skips_chores = plan.cluster.buggify;
+        // Only a named disk can be counted against the voters' majority.
+        let drawn = plan.clone();
+        for fault in &mut plan.faults {
+            if is_silent_damage(&drawn, &fault.action)
+                && let Fault::Disk { node: node @ NodeChoice::Any, .. } = &mut fault.action
+            {
+                *node = NodeChoice::Named(NodeId(1));
+            }
+        }
     }
 }
 
