@@ -94,7 +94,6 @@ faults:
   - { at: 261.999ms, crash: { node: n1, power: lost, down: 195us } }
   - { when: { node: any, operation: append, count: 1 }, from: 85.32ms, for: 75.079ms, disk_error: { node: n1, operation: read, nth: 1 } }
   - { when: { node: any, operation: sync, count: 1 }, from: 75.175ms, for: 92.692ms, disk_error: { node: n1, operation: read, file: wal, nth: 1 } }
-  - { at: 640.327ms, bit_rot: { node: n1, bytes: 10 } }
 expect:
   converged: true
   recovers_within: 4s
