@@ -85,7 +85,7 @@ class Bank:
         assert sum(document["n"] for document in copy.values()) == 0, copy
         sizes = Counter(Counter(change["transaction"] for change in changes).values())
         assert sizes == {2: transfers}, f"{transfers} transfers, but transactions by their changes: {sizes}"
-        assert {change.get("transaction_changes") for change in changes} == {None, 2}
+        assert {change.get("transaction_changes") for change in changes} == {2}
 
 
 def run(cluster: Cluster, old: str, new: str) -> None:
