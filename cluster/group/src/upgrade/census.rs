@@ -1,7 +1,7 @@
 //! Decides when a cluster below version 5 is upgraded: once every member that answers runs this build.
 //!
-//! A member that stays silent is not waited for. If it returns with an older build, the new epoch has fenced it off, and it stops
-//! at the entry of the upgrade.
+//! A member that stays silent is not waited for. If it returns with an older build, replicas refuse its old epoch, and it applies
+//! no metadata from the entry of the upgrade on. The census also decides when a node on copied files may vote.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

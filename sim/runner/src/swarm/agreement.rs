@@ -176,7 +176,7 @@ pub(super) fn make_room_for_silent_damage(plan: &mut Scenario) {
     }
 }
 
-/// Whether a plan has only the default keyspace, and nobody changes its placement.
+/// Whether a plan has only the default keyspace, and no operator or fault changes its placement.
 fn is_basic(plan: &Scenario) -> bool {
     let has_chores = plan.cluster.buggify && !plan.operator.skips_chores;
     let changes_metadata = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Metadata(_)));

@@ -49,7 +49,7 @@ type Links = BTreeMap<(Peer, Peer), Link>;
 #[derive(Debug, Default)]
 pub struct Proxy {
     links: watch::Sender<Links>,
-    doors: Mutex<BTreeMap<NodeId, SocketAddr>>,
+    addresses: Mutex<BTreeMap<NodeId, SocketAddr>>,
     tasks: Mutex<JoinSet<()>>,
 }
 
@@ -62,7 +62,7 @@ impl Proxy {
     pub async fn open(&self, node: NodeId, target: String) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
-        self.doors.lock().insert(node, address);
+        self.addresses.lock().insert(node, address);
         let accepting = accept(listener, node, target.into(), self.links.subscribe());
         self.tasks.lock().spawn(accepting);
         Ok(address)
@@ -70,7 +70,7 @@ impl Proxy {
 
     /// The address of a node's proxy.
     pub fn door(&self, node: NodeId) -> Option<SocketAddr> {
-        self.doors.lock().get(&node).copied()
+        self.addresses.lock().get(&node).copied()
     }
 
     /// Sets the faults of one direction of a link. They apply at once, including to open connections.
