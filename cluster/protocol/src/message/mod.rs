@@ -9,9 +9,9 @@
 //! malformed frame, one that needs a newer version or one without a message is an error, never a panic.
 
 mod batch;
-mod body;
 mod call;
 mod envelope;
+mod frame;
 mod outdated;
 mod replica;
 

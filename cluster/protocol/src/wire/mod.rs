@@ -1,8 +1,8 @@
 //! The payloads of messages between processes: protobuf by derive, so that fields can be added without breaking older nodes.
 //! `message` puts them into frames.
 
-mod body;
 mod cells;
+mod converted;
 mod documents;
 mod group;
 mod messages;
@@ -22,7 +22,7 @@ pub use operators::*;
 pub use replicas::*;
 pub use stormglass_metadata::{LogPosition, SPEAK_VERSION};
 
-pub(crate) use body::{Body, EncodedRefusal, FoundBy, ReplicaReply, ReplicaScan};
+pub(crate) use converted::{EncodedRefusal, FoundBy, ReplicaReply, ReplicaScan};
 
 /// Why a frame cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

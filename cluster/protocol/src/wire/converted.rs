@@ -1,72 +1,9 @@
-//! The messages between nodes that share one field of the envelope, and those of their payloads that `message` converts.
-//! Nodes of 0.1.5 read and write the same bytes. Tags 10 to 19, 36 and 45 were those of clients before 0.1.5.
+//! The payloads that `message/frame.rs` converts, because the node's types differ from them.
+//! Nodes of 0.1.5 read and write the same bytes.
 
 use bytes::Bytes;
 
-use crate::wire::{
-    CellsCost, GroupMessage, IdentityReply, MetadataAsk, MetadataReply, Presence, ReplicaCells, ReplicaCompare,
-    ReplicaCompared, ReplicaFill, ReplicaGet, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaPut, ReplicaRow,
-    ReplicaSettle, ReplicaUpdate, ReplicaVote, ReplicaVoted, Version,
-};
-
-/// The kinds of messages.
-#[derive(Clone, PartialEq, prost::Oneof)]
-pub(crate) enum Body {
-    /// Coordinator to replica.
-    #[prost(message, tag = "20")]
-    ReplicaGet(ReplicaGet),
-    /// Coordinator to replica.
-    #[prost(message, tag = "21")]
-    ReplicaPut(ReplicaPut),
-    /// Coordinator to replica.
-    #[prost(message, tag = "22")]
-    ReplicaScan(ReplicaScan),
-    /// Rebuilding replica to streaming source.
-    #[prost(message, tag = "23")]
-    ReplicaFill(ReplicaFill),
-    /// Between replicas of a partition.
-    #[prost(message, tag = "24")]
-    ReplicaCompare(ReplicaCompare),
-    /// Between replicas of a partition.
-    #[prost(message, tag = "25")]
-    ReplicaMissing(ReplicaMissing),
-    /// Between replicas of a partition.
-    #[prost(message, tag = "26")]
-    ReplicaHeal(ReplicaHeal),
-    /// Between replicas of a partition.
-    #[prost(message, tag = "27")]
-    ReplicaSettle(ReplicaSettle),
-    /// Coordinator to a replica that is back up.
-    #[prost(message, tag = "28")]
-    ReplicaHints(ReplicaHints),
-    /// Replica to coordinator.
-    #[prost(message, tag = "29")]
-    ReplicaReply(ReplicaReply),
-    /// Between members of the metadata group.
-    #[prost(message, boxed, tag = "30")]
-    Group(Box<GroupMessage>),
-    /// The reply of a node that received a metadata group message meant for another cluster or disk.
-    #[prost(message, tag = "31")]
-    Identity(IdentityReply),
-    /// Any node to the leader of the metadata group.
-    #[prost(message, tag = "32")]
-    MetadataAsk(MetadataAsk),
-    /// Between nodes of a cluster.
-    #[prost(message, tag = "33")]
-    Presence(Presence),
-    /// Coordinator to replica.
-    #[prost(message, tag = "34")]
-    ReplicaUpdate(ReplicaUpdate),
-    /// Proposer to acceptor.
-    #[prost(message, tag = "35")]
-    ReplicaVote(ReplicaVote),
-    /// The reply to `MetadataAsk`.
-    #[prost(message, tag = "39")]
-    MetadataReply(MetadataReply),
-    /// Coordinator to replica.
-    #[prost(message, boxed, tag = "46")]
-    ReplicaCells(Box<ReplicaCells>),
-}
+use crate::wire::{CellsCost, ReplicaCompared, ReplicaRow, ReplicaVoted, Version};
 
 /// Why an operation failed, and whether it may still have been applied.
 #[derive(Clone, PartialEq, prost::Message)]
