@@ -53,8 +53,8 @@ mod workers;
 pub mod world;
 
 pub use stormglass_client as client;
-pub use stormglass_group::transfer;
 use stormglass_group::{swim, witness};
+pub use stormglass_group::{transfer, upgrade};
 pub use stormglass_metadata::{Feature, replica_set, ring};
 pub use stormglass_model::{access, outcome};
 pub use stormglass_model::{cells, limits, tables, versioning};

@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::json;
-use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata, OLDEST_SERVED_VERSION};
+use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
+use stormglass_node::upgrade::needs_full_stop;
 use stormglass_node::wire::SPEAK_VERSION;
 use stormglass_node::world::NodeId;
 use stormglass_server::members::{Roster, status_of};
@@ -50,7 +51,7 @@ impl Transitions {
             let name = if name.is_empty() { "the default keyspace" } else { name };
             print(&format!("\nreplication of {} is changing from {now} to {target}", name.escape_debug()));
         }
-        if self.cluster_version < OLDEST_SERVED_VERSION {
+        if needs_full_stop(self.cluster_version) {
             print(&format!(
                 "\ncluster version {}: nodes of this build serve no data until it is upgraded;",
                 self.cluster_version

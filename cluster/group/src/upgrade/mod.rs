@@ -31,12 +31,17 @@ pub(crate) use self::census::{Census, Step};
 
 /// Whether this is the metadata of a cluster that has yet to be upgraded.
 pub(crate) fn is_pending(metadata: &Metadata) -> bool {
-    metadata.plan().is_some() && metadata.version() < OLDEST_SERVED_VERSION
+    metadata.plan().is_some() && needs_full_stop(metadata.version())
+}
+
+/// Whether nodes of this build serve a cluster of this version only after a full stop.
+pub fn needs_full_stop(version: u32) -> bool {
+    version < OLDEST_SERVED_VERSION
 }
 
 /// Whether a placement is from before the upgrade, so that no node may serve in it.
 pub(crate) fn is_outdated(placement: &Placement) -> bool {
-    placement.handover().map(Handover::cluster_version).is_none_or(|version| version < OLDEST_SERVED_VERSION)
+    placement.handover().map(Handover::cluster_version).is_none_or(needs_full_stop)
 }
 
 /// Whether 0.1.2 or earlier may have run on this disk. Those builds announce the number of its openings as its incarnation.

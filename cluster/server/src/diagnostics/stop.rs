@@ -15,9 +15,10 @@ use serde::Serialize;
 use serde_json::Value;
 use stormglass_node::client::Client;
 use stormglass_node::coordinator::{Demand, Shortfall, majority};
-use stormglass_node::metadata::{Keyspaces, OLDEST_SERVED_VERSION, Request};
+use stormglass_node::metadata::{Keyspaces, Request};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::Placement;
+use stormglass_node::upgrade::needs_full_stop;
 use stormglass_node::world::NodeId;
 
 use super::gather::{Connections, summaries};
@@ -77,7 +78,7 @@ pub async fn ok_to_stop(
     let voters = status_of(client, timeout).await?.voters;
     let cluster = Cluster { placement: &placement, keyspaces, voters: &voters, metadata_failure, nodes: &nodes };
     let mut reasons = cluster.reasons_against(node, ignored);
-    if topology.version() < OLDEST_SERVED_VERSION {
+    if needs_full_stop(topology.version()) {
         reasons.push(format!(
             "the cluster is at version {}, so the node would not serve with this build; upgrade by a full stop",
             topology.version()
