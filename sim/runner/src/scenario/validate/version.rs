@@ -50,5 +50,10 @@ impl Validator {
 }
 
 fn version_number(text: &str) -> Result<u32, Flaw> {
-    units::whole_number(text, 1, CLUSTER_VERSION.into()).map(|version| version as u32)
+    let version = units::whole_number(text, 1, u32::MAX.into())? as u32;
+    // An earlier version gets an error with the remedy.
+    if version >= OLDEST_SERVED_VERSION {
+        units::whole_number(text, OLDEST_SERVED_VERSION.into(), CLUSTER_VERSION.into())?;
+    }
+    Ok(version)
 }
