@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 fn put(token: Option<Version>, level: u32, timeout_micros: u64) -> Message {
     let (key, value) = (Bytes::from_static(b"k"), Bytes::from_static(b"v"));
     let message = wire::ClientPut { key, value, level, timeout_micros, token, ..Default::default() };
-    Message::Request(Request::from(Put { message, options: Default::default() }).encode(timeout_micros))
+    Message::Request(Request::from(Put::new(message, Default::default())).encode(timeout_micros))
 }
 
 async fn dial(address: &str) -> (RealClusterWorld, NodeId) {

@@ -9,6 +9,6 @@ campaign: storm swarm
 edits:
   - item: Replica::get
     replace: |-
-      match self.db.get(&key).await.map_err(|error| Refusal::of_read(&error))?
+      match self.db.get(&key).await.map_err(|error| refusal::of_read(&error))?
     with: |-
       match self.db.get(&key).await.unwrap_or_default()

@@ -8,6 +8,6 @@ campaign: storm fuzz scenarios/repair-anti-entropy.yaml
 edits:
   - item: Coordinator::make_equal
     replace: |-
-      let mut stored = self.replica().take_in(&given).await.map_err(|refusal| own(refusal.reason))? as u64;
+      let mut stored = self.replica().take_in(&given).await.map_err(|refusal| own(refusal.message))? as u64;
     with: |-
-      let mut stored = self.replica().take_in(&[]).await.map_err(|refusal| own(refusal.reason))? as u64;
+      let mut stored = self.replica().take_in(&[]).await.map_err(|refusal| own(refusal.message))? as u64;

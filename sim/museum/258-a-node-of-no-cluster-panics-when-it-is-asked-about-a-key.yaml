@@ -9,6 +9,6 @@ edits:
   - item: Replica::admit
     replace: |-
       if self.placement.replicas(partition).is_empty() {
-          return Err(Refusal::definite(format!("{} is not a member of a cluster yet", self.node)));
+          return Err(refusal::unavailable(format!("{} is not a member of a cluster yet", self.node)));
       }
     with: ""

@@ -8,18 +8,18 @@ check: linearizable
 campaign: storm fuzz scenarios/rebalance-hot-keys.yaml
 blind: true
 edits:
-  - item: TimestampedWrite::attempt
+  - item: WriteAttempts::attempt
     replace: |-
       let stamped = match &mut self.stamped
     with: |-
       // This node may hold a newer version of the key than it did in the previous epoch.
       self.stamped = None;
       let stamped = match &mut self.stamped
-  - item: TimestampedWrite::attempt
+  - item: WriteAttempts::attempt
     replace: |-
       self.write.value = None;
     with: ""
-  - item: TimestampedWrite::attempt
+  - item: WriteAttempts::attempt
     replace: |-
       return (*tried, None)
     with: |-

@@ -7,6 +7,6 @@ campaign: storm fuzz swarm
 edits:
   - item: Epochs::confirmed
     replace: |-
-      return Err(Refusal::definite(UNCONFIRMED));
+      return Err(refusal::unavailable(UNCONFIRMED));
     with: |-
       return Ok(());

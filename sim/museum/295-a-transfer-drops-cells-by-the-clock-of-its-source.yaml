@@ -7,9 +7,9 @@ campaign: storm fuzz swarm
 edits:
   - item: Replica::stored_page
     replace: |-
-      let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+      let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| refusal::of_read(&error))?;
     with: |-
       let page = {
-          let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+          let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| refusal::of_read(&error))?;
           self.leave_out_dropped(partition, &Bytes::copy_from_slice(from), (engine::world::Clock::wall(self.world.clock()).micros, 0), page).await?.0
       };

@@ -49,7 +49,7 @@ pub(super) fn requests() -> Vec<(&'static str, Message)> {
         ("c", typed(wire::ClientGet { key: key(), ..Default::default() })),
         ("rbac", typed(wire::ClientScan { keyspace: keyspace(), limit: 1, ..Default::default() })),
         ("rbac", typed(Box::new(wire::ClientCells { keyspace: "wide".into(), ..Default::default() }))),
-        ("wbac", typed(api::Put { message: put, options: Default::default() })),
+        ("wbac", typed(api::Put::new(put, Default::default()))),
         ("wbac", typed(wire::ClientDelete { key: key(), keyspace: keyspace(), ..Default::default() })),
         ("wbac", write(None)),
         ("bac", write(Some(wire::ChangeCondition::default()))),

@@ -1,12 +1,13 @@
 //! The cells of a wide keyspace.
 //! They are written one by one or in a batch, and read by row, family, column and time.
 
+use bytes::Bytes;
 use stormglass_model::cells::{Address, Deleted, Selection};
 use stormglass_model::outcome::Error;
 use stormglass_world::any::BoxFuture;
 
 use super::options::{awaitable, options};
-use super::writes::Write;
+use super::writes::Put;
 use super::{Call, Detailed, copy};
 use crate::client::Client;
 use crate::requester::{Cell, CellPage, Written};
@@ -29,7 +30,7 @@ impl Client {
     /// # Ok(()) }
     /// ```
     pub fn put_cell(&self, address: &Address, value: impl AsRef<[u8]>) -> WriteCells {
-        WriteCells { call: Call::new(self), write: Write::new(address.key(), Some(copy(value))) }
+        WriteCells { call: Call::new(self), key: address.key(), value: Some(copy(value)) }
     }
 
     /// Deletes a cell, or all that was written to a column, a family or a row so far.
@@ -41,7 +42,7 @@ impl Client {
     /// # Ok(()) }
     /// ```
     pub fn delete_cells(&self, deleted: &Deleted) -> WriteCells {
-        WriteCells { call: Call::new(self), write: Write::new(deleted.key(), None) }
+        WriteCells { call: Call::new(self), key: deleted.key(), value: None }
     }
 
     /// Reads cells by row, family and qualifier, the newest first. [`Selection::limit`] is the size of a page.
@@ -62,7 +63,8 @@ impl Client {
 #[must_use = "a call does nothing until it is awaited"]
 pub struct WriteCells {
     call: Call,
-    write: Write,
+    key: Bytes,
+    value: Option<Bytes>,
 }
 
 impl WriteCells {
@@ -72,7 +74,7 @@ impl WriteCells {
         if let Err(error) = self.call.client.check_write_of_cells(self.call.timeout).await {
             return Detailed::new(Err(error), None);
         }
-        self.write.run(self.call).await
+        Put::new(self.call, self.key, self.value).send().await
     }
 }
 

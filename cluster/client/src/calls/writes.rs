@@ -22,7 +22,7 @@ impl Client {
     /// # Ok(()) }
     /// ```
     pub fn put(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Put {
-        Put { call: Call::new(self), write: Write::new(copy(key), Some(copy(value))) }
+        self.write(copy(key), Some(copy(value)))
     }
 
     /// Deletes a key, whether or not it has a value. A keyspace with siblings needs a [context](Delete::context).
@@ -34,43 +34,80 @@ impl Client {
     /// # Ok(()) }
     /// ```
     pub fn delete(&self, key: impl AsRef<[u8]>) -> Delete {
-        Delete { call: Call::new(self), write: Write::new(copy(key), None) }
+        Delete { call: Call::new(self), key: copy(key), conditions: Vec::new(), context: None }
     }
 
     /// [Puts](Self::put) a value, or with `None` [deletes](Self::delete) the key. It copies neither.
     pub fn write(&self, key: Bytes, value: Option<Bytes>) -> Put {
-        Put { call: Call::new(self), write: Write::new(key, value) }
+        Put::new(Call::new(self), key, value)
     }
 }
 
-/// A put, or without a value a delete.
+macro_rules! conditions {
+    () => {
+        /// Fails with `condition_failed` unless this holds. A write takes one condition, and needs a linearizable keyspace for it.
+        pub fn condition(mut self, condition: impl Into<Option<Condition>>) -> Self {
+            self.conditions.extend(condition.into());
+            self
+        }
+
+        /// The [condition](Self::condition) that the key has this version.
+        pub fn if_version(self, version: Stamp) -> Self {
+            self.condition(Condition::Version(version))
+        }
+
+        /// The [condition](Self::condition) that the key has this value.
+        pub fn if_value(self, value: impl AsRef<[u8]>) -> Self {
+            self.condition(Condition::Value(copy(value)))
+        }
+
+        /// Replaces the siblings that [`Client::entry`] returned with this causal context. Concurrent ones remain.
+        pub fn context(mut self, context: Bytes) -> Self {
+            self.context = Some(context);
+            self
+        }
+    };
+}
+
+/// A write of a value, from [`Client::put`].
 #[derive(Debug, Clone)]
-pub(super) struct Write {
+#[must_use = "a call does nothing until it is awaited"]
+pub struct Put {
+    call: Call,
     key: Bytes,
+    /// `None` deletes.
     value: Option<Bytes>,
     conditions: Vec<Condition>,
     context: Option<Bytes>,
 }
 
-impl Write {
-    pub(super) fn new(key: Bytes, value: Option<Bytes>) -> Self {
-        Self { key, value, conditions: Vec::new(), context: None }
+impl Put {
+    options!(level, timeout, value, idempotency);
+    conditions!();
+
+    /// The [condition](Self::condition) that the key has no value.
+    pub fn if_absent(self) -> Self {
+        self.condition(Condition::Absent)
     }
 
-    /// Like [`Self::run`], but refuses a delete that would remove no sibling.
-    async fn run_checked(self, call: Call) -> Detailed<Written> {
+    pub(super) fn new(call: Call, key: Bytes, value: Option<Bytes>) -> Self {
+        Self { call, key, value, conditions: Vec::new(), context: None }
+    }
+
+    /// Like [`Self::send`], but refuses a delete that would remove no sibling.
+    async fn run(self) -> Detailed<Written> {
         if self.value.is_none()
             && self.context.is_none()
             && self.conditions.is_empty()
-            && let Err(error) = call.client.check_delete_without_context(call.timeout).await
+            && let Err(error) = self.call.client.check_delete_without_context(self.call.timeout).await
         {
             return Detailed::new(Err(error), None);
         }
-        self.run(call).await
+        self.send().await
     }
 
-    pub(super) async fn run(self, call: Call) -> Detailed<Written> {
-        let Self { key, value, mut conditions, context } = self;
+    pub(super) async fn send(self) -> Detailed<Written> {
+        let Self { call, key, value, mut conditions, context } = self;
         let Call { level, timeout, .. } = call;
         let context = context.unwrap_or_default();
         if conditions.len() + usize::from(!context.is_empty()) > 1 {
@@ -92,54 +129,6 @@ impl Write {
     }
 }
 
-macro_rules! conditions {
-    () => {
-        /// Fails with `condition_failed` unless this holds. A write takes one condition, and needs a linearizable keyspace for it.
-        pub fn condition(mut self, condition: impl Into<Option<Condition>>) -> Self {
-            self.write.conditions.extend(condition.into());
-            self
-        }
-
-        /// The [condition](Self::condition) that the key has this version.
-        pub fn if_version(self, version: Stamp) -> Self {
-            self.condition(Condition::Version(version))
-        }
-
-        /// The [condition](Self::condition) that the key has this value.
-        pub fn if_value(self, value: impl AsRef<[u8]>) -> Self {
-            self.condition(Condition::Value(copy(value)))
-        }
-
-        /// Replaces the siblings that [`Client::entry`] returned with this causal context. Concurrent ones remain.
-        pub fn context(mut self, context: Bytes) -> Self {
-            self.write.context = Some(context);
-            self
-        }
-    };
-}
-
-/// A write of a value, from [`Client::put`].
-#[derive(Debug, Clone)]
-#[must_use = "a call does nothing until it is awaited"]
-pub struct Put {
-    call: Call,
-    write: Write,
-}
-
-impl Put {
-    options!(level, timeout, value, idempotency);
-    conditions!();
-
-    /// The [condition](Self::condition) that the key has no value.
-    pub fn if_absent(self) -> Self {
-        self.condition(Condition::Absent)
-    }
-
-    fn run(self) -> impl Future<Output = Detailed<Written>> {
-        self.write.run_checked(self.call)
-    }
-}
-
 awaitable!(Put -> Detailed<Written>);
 
 /// A deletion, from [`Client::delete`].
@@ -147,7 +136,9 @@ awaitable!(Put -> Detailed<Written>);
 #[must_use = "a call does nothing until it is awaited"]
 pub struct Delete {
     call: Call,
-    write: Write,
+    key: Bytes,
+    conditions: Vec<Condition>,
+    context: Option<Bytes>,
 }
 
 impl Delete {
@@ -155,7 +146,8 @@ impl Delete {
     conditions!();
 
     fn run(self) -> impl Future<Output = Detailed<Written>> {
-        self.write.run_checked(self.call)
+        let Self { call, key, conditions, context } = self;
+        Put { call, key, value: None, conditions, context }.run()
     }
 }
 

@@ -226,9 +226,7 @@ impl Requester {
             let token = self.token(&key);
             let known = key.clone();
             let message = wire::ClientPut { key, value, level, timeout_micros, token, keyspace, context };
-            self.execute(Put { message, options: self.options }, timeout)
-                .await
-                .map(|written| self.note_write(&known, written))
+            self.execute(Put::new(message, self.options), timeout).await.map(|written| self.note_write(&known, written))
         })
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use stormglass_world::{Clock, World, probe};
 
-use super::{Coordinator, LateWrite, NewWrite, Tried};
+use super::{Coordinator, LateWrite, StampedWrite, Tried};
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::versioning::Stamp;
@@ -26,7 +26,7 @@ const REPEAT_PAUSE_MAX: Duration = Duration::from_millis(100);
 impl Coordinator {
     /// Like [`Coordinator::store`]. A burst can fill the memory or the disk queues of two replicas, which would leave the outcome unknown.
     /// Such a write is repeated once, if half of its timeout is left. That adds no work for disks, which would get it as a hint anyway.
-    pub(crate) async fn store_through_burst(&self, write: &NewWrite) -> (Tried<Stamp>, Option<LateWrite>) {
+    pub(crate) async fn store_through_burst(&self, write: &StampedWrite) -> (Tried<Stamp>, Option<LateWrite>) {
         let (first, first_late) = self.store(write).await;
         let is_partly_shed =
             |error: &Error| error.is_unknown() && matches!(error.cause, Some(Cause::Backlog | Cause::Saturation));

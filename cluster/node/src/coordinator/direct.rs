@@ -10,7 +10,7 @@ use bytes::Bytes;
 use stormglass_world::{Instant, World};
 
 use super::allowance::Allowance;
-use super::{Answer, ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
+use super::{Answer, ConsistencyReport, Coordinator, Level, Said, StampedWrite, Tried};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::outcome::Reported;
 use crate::replica::{Origin, serve_replica, serve_write};
@@ -51,7 +51,7 @@ impl Coordinator {
         }
     }
 
-    pub(super) async fn store_directly(&self, write: &NewWrite) -> Direct<Stamp> {
+    pub(super) async fn store_directly(&self, write: &StampedWrite) -> Direct<Stamp> {
         // A write without a sync runs on its caller's thread, which a hung disk would keep from noticing the deadline.
         if !self.replica.syncs_every_write() || !self.is_sole_replica(&write.key, write.level) {
             return Direct::NotAsked;

@@ -14,7 +14,7 @@ use super::fail_fast::{Wanted, in_vain};
 use super::hedging::Hedge;
 use super::read::{ReadOperation, ReadStep};
 use super::write::{WriteAnswer, WriteOperation};
-use super::{ConsistencyReport, Coordinator, Level, NewWrite, Nodes, Said, Tried};
+use super::{ConsistencyReport, Coordinator, Level, Nodes, Said, StampedWrite, Tried};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode, Reported};
@@ -80,7 +80,7 @@ impl LateWrite {
     pub(super) fn of(
         (operation, is_acknowledged): (&WriteOperation, bool),
         exchange: Exchange,
-        write: &NewWrite,
+        write: &StampedWrite,
     ) -> Option<Self> {
         let missed: Nodes = operation.missed_by().collect();
         // This includes unknown outcomes: a replica that stored the row keeps it.
@@ -88,7 +88,7 @@ impl LateWrite {
             return None;
         }
         let awaited = missed.iter().copied().filter(|node| operation.awaits(*node)).collect();
-        let NewWrite { key, row, stamp, started, timeout, .. } = write;
+        let StampedWrite { key, row, stamp, started, timeout, .. } = write;
         let key = key.clone();
         let row = row.clone();
         let deadline = *started + *timeout;
@@ -124,9 +124,9 @@ impl Coordinator {
         &self,
         operation: &mut WriteOperation,
         exchange: &mut Exchange,
-        write: &NewWrite,
+        write: &StampedWrite,
     ) -> Result<(), Error> {
-        let NewWrite { stamp, started, timeout, .. } = *write;
+        let StampedWrite { stamp, started, timeout, .. } = *write;
         let deadline = self.world.clock().sleep_until(started + timeout);
         tokio::pin!(deadline);
         loop {

@@ -103,7 +103,7 @@ impl Coordinator {
     pub(crate) async fn obstacles(&self, keyspaces: &Keyspaces, patience: Duration) -> Obstacles {
         let mut obstacles = Obstacles::default();
         let own = self.replica.takes_writes();
-        obstacles.own.extend(own.as_ref().err().map(|refusal| refusal.reason.clone()));
+        obstacles.own.extend(own.as_ref().err().map(|refusal| refusal.message.clone()));
         let deadline = self.world.clock().now() + patience;
         if self.placement.members() == [self.node] {
             // On a single node, the local checks cover everything.

@@ -78,7 +78,7 @@ pub(crate) use health::Obstacles;
 pub(crate) use hedging::Hedge;
 pub(crate) use inquiries::Inquiries;
 use lww::bound_questions::BoundQuestions;
-pub(crate) use lww::stamping::{NotStamped, UnstampedWrite};
+pub(crate) use lww::stamping::NotStamped;
 use outbox::Outbox;
 use quorum::Counted;
 pub(crate) use quorum::wanted;
@@ -116,7 +116,7 @@ impl<T> Tried<T> {
 }
 
 /// A stamped write. The stamp is kept across retries in newer epochs.
-pub(crate) struct NewWrite {
+pub(crate) struct StampedWrite {
     key: Bytes,
     row: Bytes,
     stamp: Stamp,
@@ -263,7 +263,7 @@ impl Coordinator {
 
     /// Stores a write at its consistency level and returns its version. Pass the second result, if any, to
     /// [`Coordinator::await_late`].
-    pub(crate) async fn store(&self, write: &NewWrite) -> (Tried<Stamp>, Option<LateWrite>) {
+    pub(crate) async fn store(&self, write: &StampedWrite) -> (Tried<Stamp>, Option<LateWrite>) {
         let direct = match self.store_directly(write).await {
             Direct::Done(tried) => return (tried, None),
             direct => direct,

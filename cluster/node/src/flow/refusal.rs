@@ -1,53 +1,36 @@
-//! Why a replica refuses a request.
+//! The errors with which a replica refuses a request.
 //! Admission makes most refusals, and the replica adds those of its engine.
 
-use crate::outcome::{Cause, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 
-/// Why a replica rejected a request.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Refusal {
-    /// Whether the row may have been stored anyway.
-    pub(crate) may_have_applied: bool,
-    /// Whether stored data is unreadable, which is also logged for the operator.
-    pub(crate) is_damage: bool,
-    /// Whether admission control asks to repeat the request shortly. `serve.rs` does so, and the coordinator never sees this refusal.
-    pub(crate) is_deferral: bool,
-    /// Set if the request itself is at fault.
-    pub(crate) code: Option<ErrorCode>,
-    /// Set if the replica works, and refuses because of other requests.
-    pub(crate) cause: Option<Cause>,
-    /// A human-readable description.
-    pub(crate) reason: String,
+/// The replica cannot serve the request now, and has changed nothing.
+pub(crate) fn unavailable(message: impl Into<String>) -> Error {
+    Error::not_applied(ErrorCode::Unavailable, message)
 }
 
-impl Refusal {
-    pub(crate) fn definite(reason: impl Into<String>) -> Self {
-        Self {
-            may_have_applied: false,
-            is_damage: false,
-            is_deferral: false,
-            code: None,
-            cause: None,
-            reason: reason.into(),
-        }
-    }
+/// Stored data is unreadable, which is also logged for the operator.
+pub(crate) fn corrupt(message: impl Into<String>) -> Error {
+    Error::not_applied(ErrorCode::CorruptData, message)
+}
 
-    pub(crate) fn invalid(code: ErrorCode, reason: impl Into<String>) -> Self {
-        Self { code: Some(code), ..Self::definite(reason) }
-    }
+/// Admission control asks to repeat a write shortly. `replica/serve.rs` does so, and the coordinator never sees this error.
+pub(crate) fn deferral() -> Error {
+    Error::not_applied(ErrorCode::Overloaded, "the replica's disk is stalled")
+}
 
-    pub(crate) fn with_cause(self, cause: Cause) -> Self {
-        Self { cause: Some(cause), ..self }
-    }
+/// A replica that sheds a write is [`unavailable`], so the code identifies a [`deferral`].
+pub(crate) fn is_deferral(error: &Error) -> bool {
+    error.code == ErrorCode::Overloaded
+}
 
-    pub(crate) fn of_read(error: &engine::Error) -> Self {
-        let is_damage = matches!(error, engine::Error::Corrupt { .. } | engine::Error::Disk(_));
-        Self { is_damage, ..Self::definite(error.to_string()) }
+pub(crate) fn of_read(error: &engine::Error) -> Error {
+    match error {
+        engine::Error::Corrupt { .. } | engine::Error::Disk(_) => corrupt(error.to_string()),
+        _ => unavailable(error.to_string()),
     }
+}
 
-    pub(crate) fn of_write(error: &engine::Error) -> Self {
-        let may_have_applied = error.outcome() == engine::Outcome::Unknown;
-        let cause = matches!(error, engine::Error::Overloaded { .. }).then_some(Cause::Saturation);
-        Self { may_have_applied, cause, ..Self::definite(error.to_string()) }
-    }
+pub(crate) fn of_write(error: &engine::Error) -> Error {
+    let cause = matches!(error, engine::Error::Overloaded { .. }).then_some(Cause::Saturation);
+    unavailable(error.to_string()).with_cause(cause).unknown_if(error.outcome() == engine::Outcome::Unknown)
 }

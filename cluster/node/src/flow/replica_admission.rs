@@ -22,9 +22,9 @@ use engine::world::{Instant, probe};
 use parking_lot::Mutex;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::{Refusal, Slot, Slots};
+use super::{Slot, Slots, refusal};
 use crate::metrics::Metrics;
-use crate::outcome::Cause;
+use crate::outcome::{Cause, Error};
 use crate::versioning::Stamp;
 
 /// A write in progress for longer than this is late and triggers load shedding.
@@ -133,18 +133,13 @@ impl Load {
         Self { metrics, share: Arc::default() }
     }
 
-    fn reject(&self, cause: Cause, reason: &str) -> Refusal {
+    fn reject(&self, cause: Cause, reason: &str) -> Error {
         Metrics::add(&self.metrics.replica_overloaded, 1);
-        Refusal::definite(format!("{reason}; try again later")).with_cause(cause)
+        refusal::unavailable(format!("{reason}; try again later")).with_cause(cause)
     }
 
     /// Reserves a slot and `bytes` of memory for a request, or rejects it.
-    pub(crate) fn hold(
-        &self,
-        budget: &Slots,
-        bytes: usize,
-        stalled_for: impl Fn() -> Duration,
-    ) -> Result<Slot, Refusal> {
+    pub(crate) fn hold(&self, budget: &Slots, bytes: usize, stalled_for: impl Fn() -> Duration) -> Result<Slot, Error> {
         if bytes > 0 && budget.bytes() > STALLED_BYTES_MAX && stalled_for() > YOUNG + GRACE {
             probe("replica: a stalled disk refuses further rows");
             return Err(self.reject(Cause::Saturation, "the replica's disk is stalled"));
@@ -154,11 +149,11 @@ impl Load {
     }
 
     /// Admits a write, unless the disk is overloaded and the write is outside the admitted share.
-    pub(crate) fn take(&self, stamp: Stamp, now: Instant) -> Result<Taken, Refusal> {
+    pub(crate) fn take(&self, stamp: Stamp, now: Instant) -> Result<Taken, Error> {
         let mut share = self.share.lock();
         let taken = share.taken(now);
         if lot(stamp) >= taken && share.defers(now) {
-            return Err(deferral());
+            return Err(refusal::deferral());
         }
         // A deferred write asks many times, and counts once.
         share.asked.count(now);
@@ -175,22 +170,22 @@ impl Load {
     }
 
     /// Fails if [`take`](Self::take) would defer this write.
-    pub(crate) fn check_deferral(&self, stamp: Stamp, now: Instant) -> Result<(), Refusal> {
+    pub(crate) fn check_deferral(&self, stamp: Stamp, now: Instant) -> Result<(), Error> {
         let mut share = self.share.lock();
-        if lot(stamp) >= share.taken(now) && share.defers(now) { Err(deferral()) } else { Ok(()) }
+        if lot(stamp) >= share.taken(now) && share.defers(now) { Err(refusal::deferral()) } else { Ok(()) }
     }
 
     /// Refuses hints while writes are turned away. Each shed write returns as a hint, and would displace a client's write, which
     /// would return as a hint too.
-    pub(crate) fn admit_hints(&self, now: Instant) -> Result<(), Refusal> {
+    pub(crate) fn admit_hints(&self, now: Instant) -> Result<(), Error> {
         match now < self.share.lock().congestion.until {
-            true => Err(Refusal::definite("the replica's disk is overloaded, and takes hints later")),
+            true => Err(refusal::unavailable("the replica's disk is overloaded, and takes hints later")),
             false => Ok(()),
         }
     }
 
     /// Like [`take`](Self::take), for a prepare. All prepares of one key count once towards [`QUEUE_LEAST`].
-    pub(crate) fn take_prepare(&self, key: &[u8], stamp: Stamp, now: Instant) -> Result<Taken, Refusal> {
+    pub(crate) fn take_prepare(&self, key: &[u8], stamp: Stamp, now: Instant) -> Result<Taken, Error> {
         let (mut taken, key_hash) = (self.take(stamp, now)?, xxh3_64(key));
         self.share.lock().prepares.add(key_hash);
         taken.prepare = Some(key_hash);
@@ -301,10 +296,6 @@ impl Quickest {
     fn of_late(&self) -> Duration {
         self.now.into_iter().chain(self.before).min().unwrap_or_default()
     }
-}
-
-fn deferral() -> Refusal {
-    Refusal { is_deferral: true, ..Refusal::definite("the replica's disk is stalled") }
 }
 
 /// A write's admission rank, identical on every replica.
@@ -419,7 +410,7 @@ mod tests {
             for stamp in asking.remove(&millis).unwrap_or_default() {
                 match load.take(stamp, now) {
                     Ok(taken) => waiting.push(taken),
-                    Err(refusal) if refusal.is_deferral => {
+                    Err(refusal) if refusal::is_deferral(&refusal) => {
                         asking.entry(millis + DEFERRAL.as_millis() as u64).or_default().push(stamp);
                     }
                     Err(_) => {}

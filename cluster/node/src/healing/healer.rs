@@ -95,7 +95,7 @@ impl Healer {
         let mut recheck = Recheck::new(blocks.len(), context.world.clock().now());
         let Some(fenced) = recheck.during(context, self.fence(context, group)).await else { return Ok(()) };
         fenced?;
-        context.coordinator().replica().enter().await.map_err(|refusal| refusal.reason)?;
+        context.coordinator().replica().enter().await.map_err(|refusal| refusal.message)?;
         self.is_swept = false;
         // In key order: rows need the system records, and index entries need the rows.
         ranges.sort();
@@ -204,7 +204,7 @@ impl Pass<'_> {
             Some((Content::System, _)) => return self.rebuild_system(range).await,
             Some((Content::Rows(keyspace), partition)) => {
                 let coordinator = self.coordinator(keyspace)?;
-                coordinator.replica().mark_unreadable_entries(partition).await.map_err(|refusal| refusal.reason)?;
+                coordinator.replica().mark_unreadable_entries(partition).await.map_err(|refusal| refusal.message)?;
                 let entries = coordinator.replica().entries_of_rows(partition, &range).await;
                 let entries = entries.map_err(|error| error.to_string())?;
                 while !range.is_empty() {
@@ -221,7 +221,7 @@ impl Pass<'_> {
             Some((Content::IndexEntries(keyspace), partition)) => {
                 probe("healing: index entries are derived again");
                 let derived = self.coordinator(keyspace)?.replica().derive_entries(partition, &range).await;
-                let derived = derived.map_err(|refusal| refusal.reason)?;
+                let derived = derived.map_err(|refusal| refusal.message)?;
                 candidates.extend(derived.into_iter().map(|key| (key, vec![Bytes::new()])));
             }
             None => {}
@@ -231,7 +231,7 @@ impl Pass<'_> {
             .replica()
             .replace_range(range, &candidates, Replacement::Derived)
             .await
-            .map_err(|refusal| refusal.reason)
+            .map_err(|refusal| refusal.message)
     }
 
     /// Rebuilds as many rows as one page of every source covers, and returns the key after them.
@@ -297,7 +297,7 @@ impl Pass<'_> {
         let record = self.keyspaces.name_of(keyspace).and_then(|name| self.keyspaces.get(name));
         let keeps_siblings = record.is_some_and(|record| record.conflict == Conflict::Siblings);
         let replacement = Replacement::Rows { partition, watermark, keeps_siblings, index_entries };
-        replica.replace_range(range, &candidates, replacement).await.map_err(|refusal| refusal.reason)?;
+        replica.replace_range(range, &candidates, replacement).await.map_err(|refusal| refusal.message)?;
         Ok(end)
     }
 
@@ -367,7 +367,7 @@ impl Pass<'_> {
                 drop(self.context.world.tasks().spawn("rebuilding indexes", build));
             }
         }
-        replaced.map_err(|refusal| refusal.reason)
+        replaced.map_err(|refusal| refusal.message)
     }
 }
 

@@ -17,7 +17,7 @@ use parking_lot::{Mutex, MutexGuard};
 use stormglass_world::{Clock, Limit, Rng, Tasks, World};
 
 use crate::context::NodeContext;
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::healing::Healer;
 use crate::hints::Hints;
 use crate::interceptor::WorkerKind;
@@ -118,7 +118,7 @@ impl Maintenance {
     }
 
     fn log(&self, reason: String) {
-        self.context.coordinator().replica().note(&Refusal { is_damage: true, ..Refusal::definite(reason) });
+        self.context.coordinator().replica().note(&refusal::corrupt(reason));
     }
 
     async fn scrub(&self, table: u64) -> Result<(), engine::Error> {

@@ -182,14 +182,14 @@ impl Parts {
     fn local<'a>(&'a self, keyspace: &'a str, key: &'a [u8]) -> BoxFuture<'a, Result<Option<ReadRow>, String>> {
         Box::pin(async move {
             let coordinator = self.context.coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
-            coordinator.replica().get(key).await.map_err(|refusal| refusal.reason)
+            coordinator.replica().get(key).await.map_err(|refusal| refusal.message)
         })
     }
 
     fn check_indexes<'a>(&'a self, keyspace: &'a str) -> BoxFuture<'a, Result<Option<IndexCheck>, String>> {
         Box::pin(async move {
             let coordinator = self.context.coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
-            coordinator.replica().check_indexes().await.map_err(|refusal| refusal.reason)
+            coordinator.replica().check_indexes().await.map_err(|refusal| refusal.message)
         })
     }
 

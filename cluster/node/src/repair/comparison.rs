@@ -13,9 +13,9 @@ use engine::world::{Limit, probe};
 
 use super::Pass;
 use crate::coordinator::{Coordinator, refusal_by};
-use crate::flow::Refusal;
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
+use crate::outcome::Error;
 use crate::outcome::ErrorCode;
 use crate::replica::Compared;
 use crate::ring::PartitionId;
@@ -74,9 +74,9 @@ impl Coordinator {
                 before: comparison.before,
                 ..Default::default()
             };
-            let own = |refusal: Refusal| {
+            let own = |refusal: Error| {
                 self.replica().note(&refusal);
-                Stopped::Own(refusal.reason)
+                Stopped::Own(refusal.message)
             };
             let Compared { mut tree, old_deletions, .. } = self.replica().own_page(&mut range).await.map_err(own)?;
             let mut stored = 0;
@@ -150,7 +150,7 @@ impl Coordinator {
         let (rows, compared) = self.ask_to_repair(other, ReplicaRequest::Missing(missing), pass).await?;
         let own = |reason: String| Failed::Stopped(Stopped::Own(reason));
         let given: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
-        let mut stored = self.replica().take_in(&given).await.map_err(|refusal| own(refusal.reason))? as u64;
+        let mut stored = self.replica().take_in(&given).await.map_err(|refusal| own(refusal.message))? as u64;
         let mut new = Vec::new();
         for (key, row) in given {
             if tree.take(&key, &row).map_err(|error| Failed::Refused(error.to_string()))? {

@@ -18,7 +18,8 @@ use futures_util::future::join3;
 
 use super::promises::{partition_promise_key, promise_key, read, write};
 use super::{InlineKey, Replica};
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::register::{Acceptor, Ballot, Promise, Refused, Vote};
 use crate::replica_set::Request;
 use crate::versioning::{ReadRow, Stamp};
@@ -73,14 +74,14 @@ fn at(entry: Option<&Entry>) -> Expected {
     entry.map_or(Expected::Absent, |entry| Expected::At(entry.sequence))
 }
 
-fn promise_of(entry: Result<Option<Entry>, engine::Error>) -> Result<(Option<Promise>, Expected), Refusal> {
-    let entry = entry.map_err(|error| Refusal::of_read(&error))?;
+fn promise_of(entry: Result<Option<Entry>, engine::Error>) -> Result<(Option<Promise>, Expected), Error> {
+    let entry = entry.map_err(|error| refusal::of_read(&error))?;
     Ok((entry.as_ref().map(read).transpose()?, at(entry.as_ref())))
 }
 
 impl Replica {
     /// Reads the row and whether it counts as a vote.
-    pub(crate) async fn look(&self, key: &[u8]) -> Result<Vote, Refusal> {
+    pub(crate) async fn look(&self, key: &[u8]) -> Result<Vote, Error> {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         let found = self.find(&keys).await?;
         self.sync_relaxed_writes().await?;
@@ -88,7 +89,7 @@ impl Replica {
     }
 
     /// Reads a key for this node's own proposer. It is no vote, and need not be durable.
-    pub(crate) async fn own_state(&self, key: &[u8]) -> Result<OwnState, Refusal> {
+    pub(crate) async fn own_state(&self, key: &[u8]) -> Result<OwnState, Error> {
         let Found { row, of_key, of_partition, .. } = self.find(&self.keys_of_vote(key, Request::Read)?).await?;
         Ok(OwnState { row, of_key: of_key.promised.map(|promise| promise.ballot).max(of_key.held), of_partition })
     }
@@ -99,7 +100,7 @@ impl Replica {
         key: &[u8],
         stamp: Stamp,
         mut is_first: bool,
-    ) -> Result<Result<Vote, Refused>, Refusal> {
+    ) -> Result<Result<Vote, Refused>, Error> {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         self.judge_proposal(key, stamp)?;
         let ballot = Ballot::new(keys.epoch, stamp);
@@ -127,7 +128,7 @@ impl Replica {
     }
 
     /// Promises to accept nothing below a ballot of the present epoch.
-    pub(crate) async fn promise(&self, key: &[u8], stamp: Stamp) -> Result<Result<Vote, Refused>, Refusal> {
+    pub(crate) async fn promise(&self, key: &[u8], stamp: Stamp) -> Result<Result<Vote, Refused>, Error> {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         self.judge_proposal(key, stamp)?;
         let taken = self.load.take_prepare(&keys.promise, stamp, self.world.clock().now())?;
@@ -156,12 +157,12 @@ impl Replica {
         key: &[u8],
         row: Bytes,
         next: Option<Stamp>,
-    ) -> Result<Result<Stamp, Refused>, Refusal> {
-        let new = ReadRow::decode(row).map_err(|error| Refusal::definite(error.to_string()))?;
+    ) -> Result<Result<Stamp, Refused>, Error> {
+        let new = ReadRow::decode(row).map_err(|error| refusal::unavailable(error.to_string()))?;
         let ballot = Ballot::of(&new);
         let keys = self.keys_of_vote(key, Request::Write)?;
         if ballot.epoch != keys.epoch {
-            return Err(Refusal::definite(format!(
+            return Err(refusal::unavailable(format!(
                 "the proposal is for epoch {}, but the replica is in epoch {}",
                 ballot.epoch, keys.epoch
             )));
@@ -210,7 +211,7 @@ impl Replica {
         key: &[u8],
         held: Option<&ReadRow>,
         new: &ReadRow,
-    ) -> Result<Batch, Refusal> {
+    ) -> Result<Batch, Error> {
         if new.agreed.is_none() {
             return Ok(batch);
         }
@@ -237,15 +238,15 @@ impl Replica {
         batch: Batch,
         key: &[u8],
         snapshot: &Snapshot,
-    ) -> Result<(Batch, Option<Promise>), Refusal> {
+    ) -> Result<(Batch, Option<Promise>), Error> {
         match self.db.get_at(key, snapshot).await {
             Ok(entry) => Ok((batch.require(key, at(entry.as_ref())), entry.as_ref().map(read).transpose()?)),
             Err(error) if self.db.is_quarantined(&error) => Ok((batch, None)),
-            Err(error) => Err(Refusal::of_read(&error)),
+            Err(error) => Err(refusal::of_read(&error)),
         }
     }
 
-    fn keys_of_vote(&self, key: &[u8], request: Request) -> Result<Keys, Refusal> {
+    fn keys_of_vote(&self, key: &[u8], request: Request) -> Result<Keys, Error> {
         let row = self.own_key(key, request)?;
         let (keyspace, partition) = (self.placement.keyspace(), self.placement.partition_of(key));
         Ok(Keys {
@@ -257,12 +258,12 @@ impl Replica {
     }
 
     /// Rejects a promise below the GC watermark: the key's tombstone, or a higher promise, may have been purged.
-    fn judge_proposal(&self, key: &[u8], stamp: Stamp) -> Result<(), Refusal> {
+    fn judge_proposal(&self, key: &[u8], stamp: Stamp) -> Result<(), Error> {
         let of = (self.placement.keyspace(), self.placement.partition_of(key));
         match self.watermarks.above(of, stamp.time) {
             Some(floor) if stamp.time < floor.promised => {
                 probe("paxos: a proposal is below the GC watermark");
-                Err(Refusal::definite(format!(
+                Err(refusal::unavailable(format!(
                     "the proposal's timestamp {stamp} is below the tombstone GC watermark; correct the clock of {}",
                     stamp.node
                 )))
@@ -272,7 +273,7 @@ impl Replica {
     }
 
     /// Reads the row and the promises at one sequence.
-    async fn find(&self, keys: &Keys) -> Result<Found, Refusal> {
+    async fn find(&self, keys: &Keys) -> Result<Found, Error> {
         let reader = self.db.reader();
         self.dropped.check(self.placement.keyspace())?;
         // On a busy disk, each read that misses the cache waits for a commit.
@@ -280,7 +281,7 @@ impl Replica {
             join3(reader.get(&keys.promise), reader.get(&keys.partition), reader.get(&keys.row)).await;
         let (promised, promise_at) = promise_of(promise)?;
         let (partition, partition_at) = promise_of(partition)?;
-        let row = row.map_err(|error| Refusal::of_read(&error))?;
+        let row = row.map_err(|error| refusal::of_read(&error))?;
         let row_at = at(row.as_ref());
         let row = row.map(|entry| self.decode(entry.value)).transpose()?;
         let of_key = Acceptor { promised, held: row.as_ref().map(Ballot::of) };
@@ -297,7 +298,7 @@ impl Replica {
 
     /// Whether a row counted as this replica's vote at `snapshot`. A non-linearizable row always does. A row from an older epoch never
     /// does: repair may have spread it to a majority while another replica holds a higher ballot that did not see it.
-    pub(super) async fn is_vote_at(&self, key: &[u8], row: &ReadRow, snapshot: &Snapshot) -> Result<bool, Refusal> {
+    pub(super) async fn is_vote_at(&self, key: &[u8], row: &ReadRow, snapshot: &Snapshot) -> Result<bool, Error> {
         if row.agreed.is_none() {
             return Ok(true);
         }
@@ -313,7 +314,7 @@ impl Replica {
     }
 
     /// Writes and syncs the batch. Returns `false` if the row or promise changed concurrently.
-    async fn write_vote(&self, batch: Batch) -> Result<bool, Refusal> {
+    async fn write_vote(&self, batch: Batch) -> Result<bool, Error> {
         match self.db.write(batch).await {
             Ok(_) => self.sync_relaxed_writes().await.map(|()| true),
             Err(engine::Error::PreconditionFailed { .. }) => {
@@ -322,7 +323,7 @@ impl Replica {
             }
             Err(error) => {
                 probe("paxos: a vote cannot be stored");
-                Err(Refusal::of_write(&error))
+                Err(refusal::of_write(&error))
             }
         }
     }

@@ -10,7 +10,8 @@ use tokio::sync::{Mutex, MutexGuard};
 
 use super::inventory::KEYSPACES_END;
 use super::{Replica, engine_key, system_key};
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::versioning::{CeilingNeed, ReadRow, Stamp, StampBound};
 
@@ -64,9 +65,9 @@ impl Replica {
     }
 
     /// The bound of all rows and GC watermarks, if it is known. The caller has checked the epoch.
-    pub(super) fn stamp_bound(&self) -> Result<Option<u64>, Refusal> {
+    pub(super) fn stamp_bound(&self) -> Result<Option<u64>, Error> {
         if self.own_disk() != self.placement.disk(self.node) {
-            return Err(Refusal::definite("the cluster has a different disk registered for this node"));
+            return Err(refusal::unavailable("the cluster has a different disk registered for this node"));
         }
         Ok(self.stamps.bound.get(self.guarded_time()).map(|bound| bound.max(self.watermarks.highest())))
     }

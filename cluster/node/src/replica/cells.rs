@@ -19,9 +19,10 @@ use parking_lot::Mutex;
 use super::keys::PREFIX_BYTES;
 use super::{PAGE_BYTES, Replica, engine_key, keys_of};
 use crate::cells::{Picked, Picker, Reclaimer, Retention, Scopes, Selection};
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::message::{CellsRequest, ReplicaReply};
 use crate::metrics::Metrics;
+use crate::outcome::Error;
 use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::versioning::{ReadRow, Row, Stamp};
@@ -133,17 +134,17 @@ impl Replica {
     }
 
     /// Serves a coordinator's cell read.
-    pub(crate) async fn cells(&self, request: CellsRequest) -> Result<ReplicaReply, Refusal> {
+    pub(crate) async fn cells(&self, request: CellsRequest) -> Result<ReplicaReply, Error> {
         let CellsRequest { read: ask, omits_values } = request;
         self.answers_reads()?;
         let selection = ask.selection.unwrap_or_default();
-        selection.check().map_err(Refusal::definite)?;
+        selection.check().map_err(refusal::unavailable)?;
         let is_wanted = |partition: &PartitionId| ask.partition.is_none_or(|wanted| wanted == u32::from(partition.0));
         let partitions: Vec<PartitionId> = self.placement.held_by(self.node).filter(is_wanted).collect();
         if selection.backwards {
             return self.rows_before(&selection, &partitions).await;
         }
-        let layout = self.layout().ok_or_else(|| Refusal::definite("not a wide-column keyspace"))?;
+        let layout = self.layout().ok_or_else(|| refusal::unavailable("not a wide-column keyspace"))?;
         let cost = CellsCost { node: u32::from(self.node.0), ..CellsCost::default() };
         let from = selection.from.clone();
         let limit = selection.limit as usize;
@@ -186,7 +187,7 @@ impl Replica {
         selection: &Selection,
         mut picker: Picker<'_>,
         page: &Mutex<Page>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), Error> {
         let lock_page = || page.lock();
         for (key, row, stamp) in self.marks_around(partition, &selection.from).await? {
             picker.pick(&key, stamp, true);
@@ -196,7 +197,7 @@ impl Replica {
         let snapshot = self.db.snapshot();
         let until = lock_page().complete_until.clone().unwrap_or_else(|| selection.until.clone());
         let range = keys_of(keyspace, partition, &selection.from, &until);
-        let read_error = |error: engine::Error| Refusal::of_read(&error);
+        let read_error = |error: engine::Error| refusal::of_read(&error);
         let mut cells = self.db.iterate(range, Direction::Forward, &snapshot).map_err(read_error)?;
         let is_short = self.world.buggify().fires_one_in(4, "a page of cells ends when little was found");
         let in_vain_most = if is_short { 2 } else { IN_VAIN_MOST };
@@ -250,7 +251,7 @@ impl Replica {
     }
 
     /// The start keys of the last rows in the selection, up to its limit, in reverse order.
-    async fn rows_before(&self, selection: &Selection, partitions: &[PartitionId]) -> Result<ReplicaReply, Refusal> {
+    async fn rows_before(&self, selection: &Selection, partitions: &[PartitionId]) -> Result<ReplicaReply, Error> {
         let snapshot = &self.db.snapshot();
         let last_rows = async |partition: PartitionId| {
             let range = keys_of(self.placement.keyspace(), partition, &selection.from, &selection.until);
@@ -273,7 +274,7 @@ impl Replica {
                 reads.push(Box::pin(last_rows(*partition)));
             }
             for found in together(reads).await {
-                let (found, read) = found.map_err(|error| Refusal::of_read(&error))?;
+                let (found, read) = found.map_err(|error| refusal::of_read(&error))?;
                 cost.looked_at += found.len() as u64;
                 rows.extend(found);
                 cost.blocks += read.blocks;
@@ -296,7 +297,7 @@ impl Replica {
         from: &Bytes,
         (now_micros, old): (u64, u64),
         mut page: ScanPage,
-    ) -> Result<(ScanPage, u64), Refusal> {
+    ) -> Result<(ScanPage, u64), Error> {
         let Some(layout) = self.layout() else { return Ok((page, 0)) };
         let selection = Selection { from: from.clone(), ..Selection::default() };
         let mut picker = Picker::new(&selection, &layout, now_micros, false);
@@ -309,8 +310,8 @@ impl Replica {
             let range = keys_of(self.placement.keyspace(), partition, &from[..column], from);
             let snapshot = self.db.snapshot();
             let before = self.db.iterate(range, Direction::Forward, &snapshot);
-            let mut before = before.map_err(|error| Refusal::of_read(&error))?;
-            while let Some((key, entry)) = before.next().await.map_err(|error| Refusal::of_read(&error))? {
+            let mut before = before.map_err(|error| refusal::of_read(&error))?;
+            while let Some((key, entry)) = before.next().await.map_err(|error| refusal::of_read(&error))? {
                 let row = self.decode(entry.value)?.row;
                 picker.pick(&key[PREFIX_BYTES..], row.stamp, row.value.is_none());
                 if picker.is_full() {
@@ -351,7 +352,7 @@ impl Replica {
         partition: PartitionId,
         reclaimer: &mut Reclaimer<Sequence>,
         from: &Bytes,
-    ) -> Result<Option<Bytes>, Refusal> {
+    ) -> Result<Option<Bytes>, Error> {
         let keyspace = self.placement.keyspace();
         let mut next = None;
         let mut bytes = 0;
@@ -363,8 +364,8 @@ impl Replica {
             let range = keys_of(keyspace, partition, from, &[]);
             let options = IterateOptions { fill_cache: false, readahead_bytes: READAHEAD_BYTES };
             let cells = self.db.iterate_with(range, Direction::Forward, &snapshot, options);
-            let mut cells = cells.map_err(|error| Refusal::of_read(&error))?;
-            while let Some((key, entry)) = cells.next().await.map_err(|error| Refusal::of_read(&error))? {
+            let mut cells = cells.map_err(|error| refusal::of_read(&error))?;
+            while let Some((key, entry)) = cells.next().await.map_err(|error| refusal::of_read(&error))? {
                 bytes += key.len() + entry.value.len();
                 let row = self.decode(entry.value)?.row;
                 let key = key.slice(PREFIX_BYTES..);

@@ -14,8 +14,9 @@ use engine::ScanLimits;
 use engine::world::{Clock, World};
 
 use super::{PREFIX_BYTES, Replica, keys_of};
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::metrics::Metrics;
+use crate::outcome::Error;
 use crate::register::Ballot;
 use crate::replica_set::Request;
 use crate::ring::PartitionId;
@@ -44,7 +45,7 @@ struct Rows {
 
 impl Replica {
     /// Builds the leader's page, and sets the end, leaf count and watermark of `range` for the other replicas.
-    pub(crate) async fn own_page(&self, range: &mut RepairRange) -> Result<Compared, Refusal> {
+    pub(crate) async fn own_page(&self, range: &mut RepairRange) -> Result<Compared, Error> {
         let partition = PartitionId(range.partition as u16);
         range.closed = self.watermarks.of((self.placement.keyspace(), partition)).closed;
         let Rows { rows, next, old_deletions } = self.rows_of(range, PAGE_BYTES).await?;
@@ -56,21 +57,23 @@ impl Replica {
     }
 
     /// Advances the tombstone GC watermarks of a partition.
-    pub(crate) async fn settle(&self, step: &ReplicaSettle) -> Result<(), Refusal> {
+    pub(crate) async fn settle(&self, step: &ReplicaSettle) -> Result<(), Error> {
         let partition = self.partition(step.partition)?;
         self.admit(partition, Request::Fill)?;
         let of = (self.placement.keyspace(), partition);
         let kept_micros = self.watermarks.kept().as_micros() as u64;
         if step.promised > Stamp::time_of_wall(self.guarded_time().micros.saturating_sub(kept_micros / 4)) {
-            return Err(Refusal::definite(
+            return Err(refusal::unavailable(
                 "the requested GC watermark is too recent: clients may still write below it; synchronize the clocks",
             ));
         }
         if step.closed > self.watermarks.of(of).promised {
-            return Err(Refusal::definite("the requested GC watermark exceeds the one that this replica has promised"));
+            return Err(refusal::unavailable(
+                "the requested GC watermark exceeds the one that this replica has promised",
+            ));
         }
         // Repaired rows must be durable before the watermark that covers them.
-        self.db.sync().await.map_err(|error| Refusal::of_write(&error))?;
+        self.db.sync().await.map_err(|error| refusal::of_write(&error))?;
         self.watermarks.raise(&self.db, of, (step.promised, step.closed), self.world.clock().now()).await
     }
 
@@ -81,13 +84,13 @@ impl Replica {
         promised > 0 && ReadRow::decode(row.clone()).is_ok_and(|read| read.row.stamp.time < promised)
     }
 
-    fn partition(&self, number: u32) -> Result<PartitionId, Refusal> {
+    fn partition(&self, number: u32) -> Result<PartitionId, Error> {
         let partition = u16::try_from(number).ok().filter(|_| number < self.placement.partitions());
-        partition.map(PartitionId).ok_or_else(|| Refusal::definite("no such partition"))
+        partition.map(PartitionId).ok_or_else(|| refusal::unavailable("no such partition"))
     }
 
     /// Compares a range with the leader's root hash.
-    pub(crate) async fn compare(&self, range: &RepairRange, root: u64) -> Result<ReplicaCompared, Refusal> {
+    pub(crate) async fn compare(&self, range: &RepairRange, root: u64) -> Result<ReplicaCompared, Error> {
         let Compared { tree, next, .. } = self.same_page(range).await?;
         if next.is_none() && tree.root() == root {
             return Ok(ReplicaCompared::default());
@@ -103,17 +106,17 @@ impl Replica {
         range: &RepairRange,
         leaves: &[u32],
         digests: &[u64],
-    ) -> Result<(Missing, Bytes), Refusal> {
+    ) -> Result<(Missing, Bytes), Error> {
         let leaves: BTreeSet<u32> = leaves.iter().copied().collect();
         let Compared { tree, next, .. } = self.same_page(range).await?;
         Ok((tree.missing(&leaves, digests, PAGE_BYTES), next.unwrap_or_default()))
     }
 
-    async fn same_page(&self, range: &RepairRange) -> Result<Compared, Refusal> {
+    async fn same_page(&self, range: &RepairRange) -> Result<Compared, Error> {
         if !range.leaves.is_power_of_two() || range.leaves > LEAVES_MAX {
             let reason =
                 format!("invalid Merkle tree size {}: expected a power of two up to {LEAVES_MAX} leaves", range.leaves);
-            return Err(Refusal::definite(reason));
+            return Err(refusal::unavailable(reason));
         }
         let Rows { rows, next, old_deletions } = self.rows_of(range, 2 * PAGE_BYTES).await?;
         Ok(Compared { tree: Tree::new(rows, range.leaves), next, old_deletions })
@@ -121,14 +124,14 @@ impl Replica {
 
     /// Reads the rows older than `range.before`, and the start of the next page. Tombstones below the closed watermark are excluded, and
     /// purged when due.
-    async fn rows_of(&self, range: &RepairRange, bytes: usize) -> Result<Rows, Refusal> {
+    async fn rows_of(&self, range: &RepairRange, bytes: usize) -> Result<Rows, Error> {
         let is_small = self.world.buggify().fires_one_in(2, "a page that is compared ends after a few rows");
         let bytes = if is_small { 1 << 8 } else { bytes };
         let partition = self.partition(range.partition)?;
         self.admit(partition, Request::Fill)?;
         let keys = keys_of(self.placement.keyspace(), partition, &range.from, &range.until);
         let limits = ScanLimits { entries: usize::MAX, bytes };
-        let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+        let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| refusal::of_read(&error))?;
         let has_cells = self.model.has_covering_tombstones();
         let now_micros = Stamp { time: range.before, node: self.node }.wall_micros();
         let floor = self.watermarks.of((self.placement.keyspace(), partition));

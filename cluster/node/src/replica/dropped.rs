@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use parking_lot::RwLock;
 
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 
 /// Clones share the set.
 #[derive(Debug, Clone, Default)]
@@ -19,9 +20,9 @@ impl DroppedIds {
     }
 
     /// Call it after taking the snapshot that is read.
-    pub(super) fn check(&self, keyspace: u32) -> Result<(), Refusal> {
+    pub(super) fn check(&self, keyspace: u32) -> Result<(), Error> {
         match self.0.read().contains(&keyspace) {
-            true => Err(Refusal::definite("the keyspace was dropped or truncated while the request was under way")),
+            true => Err(refusal::unavailable("the keyspace was dropped or truncated while the request was under way")),
             false => Ok(()),
         }
     }
@@ -45,6 +46,6 @@ mod tests {
             replica.promise(b"key", stamp(3)).await.err(),
             replica.accept(b"key", proposal(4), None).await.err(),
         ];
-        assert_eq!(refusals.map(|refusal| refusal.is_some_and(|it| it.reason.contains("dropped"))), [true; 5]);
+        assert_eq!(refusals.map(|refusal| refusal.is_some_and(|error| error.message.contains("dropped"))), [true; 5]);
     }
 }

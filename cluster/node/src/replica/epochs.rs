@@ -20,8 +20,9 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::Replica;
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::message::ReplicaRequest;
+use crate::outcome::Error;
 use crate::ring::Placement;
 use crate::rpc::Lineage;
 
@@ -102,7 +103,7 @@ impl Epochs {
     }
 
     /// Waits until the group has confirmed the disk, or for a sole replica, until all members have vouched for it.
-    pub(crate) async fn confirmed(&self, clock: &impl Clock, is_sole_replica: bool) -> Result<(), Refusal> {
+    pub(crate) async fn confirmed(&self, clock: &impl Clock, is_sole_replica: bool) -> Result<(), Error> {
         loop {
             let mut rung = std::pin::pin!(self.bell.notified());
             rung.as_mut().enable();
@@ -116,7 +117,7 @@ impl Epochs {
                 () = &mut rung => {}
                 () = clock.sleep_until(until) => {
                     probe("replica: an unconfirmed disk refuses a request");
-                    return Err(Refusal::definite(UNCONFIRMED));
+                    return Err(refusal::unavailable(UNCONFIRMED));
                 }
             }
         }
@@ -165,7 +166,7 @@ impl Epochs {
     }
 
     /// Waits until `epoch` is persisted.
-    pub(crate) async fn enter(&self, epoch: u64, clock: &impl Clock) -> Result<(), Refusal> {
+    pub(crate) async fn enter(&self, epoch: u64, clock: &impl Clock) -> Result<(), Error> {
         if self.stored() >= epoch {
             return Ok(());
         }
@@ -179,7 +180,7 @@ impl Epochs {
             }
             if self.has_failed.load(Ordering::Acquire) {
                 probe("replica: an epoch could not be stored");
-                return Err(Refusal::definite(format!(
+                return Err(refusal::unavailable(format!(
                     "the replica cannot persist epoch {epoch}; free disk space, or repair the disk if it has failed"
                 )));
             }
@@ -188,7 +189,7 @@ impl Epochs {
                 () = &mut rung => {}
                 () = &mut deadline => {
                     probe("replica: storing an epoch times out");
-                    return Err(Refusal::definite(format!("the replica timed out persisting epoch {epoch}: its disk \
+                    return Err(refusal::unavailable(format!("the replica timed out persisting epoch {epoch}: its disk \
                         is too slow")));
                 }
             }
@@ -220,11 +221,11 @@ impl Replica {
     }
 
     /// Waits until the replica may serve in the epoch of its placement.
-    pub(crate) async fn enter(&self) -> Result<(), Refusal> {
+    pub(crate) async fn enter(&self) -> Result<(), Error> {
         self.enter_behind(Fence::AllEpochs).await
     }
 
-    pub(super) async fn enter_behind(&self, fence: Fence) -> Result<(), Refusal> {
+    pub(super) async fn enter_behind(&self, fence: Fence) -> Result<(), Error> {
         if self.epochs.is_entered(self.placement.epoch()) {
             return Ok(());
         }

@@ -4,11 +4,12 @@
 
 use std::time::Duration;
 
-use engine::{Db, Error};
+use engine::Db;
 use stormglass_world::DiskErrorKind;
 
 use super::Replica;
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 
 /// A disk counts as hung once a write has waited this long. Clients time out by then.
 pub(crate) const HUNG_AFTER: Duration = Duration::from_secs(5);
@@ -20,21 +21,21 @@ pub(crate) fn disk_fault(db: &Db) -> Option<String> {
         return Some(format!("the disk is hung: a write has been waiting for {} s", stalled.as_secs()));
     }
     match db.probe_failure()? {
-        Error::Disk(error) if error.kind == DiskErrorKind::NoSpace => None,
+        engine::Error::Disk(error) if error.kind == DiskErrorKind::NoSpace => None,
         error => Some(format!("the disk failed a test write ({error})")),
     }
 }
 
 impl Replica {
     /// Fails with the reason if the engine does not accept writes, or its disk does not complete them.
-    pub(crate) fn takes_writes(&self) -> Result<(), Refusal> {
+    pub(crate) fn takes_writes(&self) -> Result<(), Error> {
         self.db.check_writable().map_err(|error| match error {
-            Error::Poisoned { cause } => Refusal::definite(format!(
+            engine::Error::Poisoned { cause } => refusal::unavailable(format!(
                 "the storage engine is read-only after a failure ({cause}); the node reopens it once the disk accepts writes"
             )),
-            error => Refusal::definite(error.to_string()),
+            error => refusal::unavailable(error.to_string()),
         })?;
-        disk_fault(&self.db).map_or(Ok(()), |fault| Err(Refusal::definite(fault)))
+        disk_fault(&self.db).map_or(Ok(()), |fault| Err(refusal::unavailable(fault)))
     }
 
     /// Whether this disk is being rebuilt from the other replicas.
@@ -43,7 +44,7 @@ impl Replica {
     }
 
     /// Fails unless this disk counts in the read quorums of all its keyspaces.
-    pub(crate) fn check_in_service(&self) -> Result<(), Refusal> {
+    pub(crate) fn check_in_service(&self) -> Result<(), Error> {
         self.answers_reads()?;
         // The only node of a cluster serves without a confirmation of its disk.
         if self.placement.members() == [self.node] && !self.is_rebuilding() { Ok(()) } else { self.check_source() }

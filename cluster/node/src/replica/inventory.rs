@@ -12,7 +12,8 @@ use engine::{ScanLimits, Snapshot};
 
 use super::promises::BESIDE;
 use super::{Replica, ReplicaPage, engine_key, keys_of};
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 
 /// Keyspace ids from here on hold index entries and promises.
@@ -30,7 +31,7 @@ pub(crate) fn range_of(key: &[u8]) -> Option<(u32, PartitionId)> {
 
 impl Replica {
     /// A page of the list from the engine key `from` on. Its keys are the ranges' prefixes.
-    pub(crate) async fn inventory(&self, from: Bytes) -> Result<ReplicaPage, Refusal> {
+    pub(crate) async fn inventory(&self, from: Bytes) -> Result<ReplicaPage, Error> {
         self.check_source()?;
         let deadline = self.world.clock().now() + PAGE_TIME;
         let snapshot = self.db.snapshot();
@@ -62,14 +63,14 @@ impl Replica {
         flag: u32,
         (keyspace, partition): (u32, PartitionId),
         snapshot: &Snapshot,
-    ) -> Result<Option<(u32, PartitionId)>, Refusal> {
+    ) -> Result<Option<(u32, PartitionId)>, Error> {
         if keyspace >= KEYSPACES_END {
             return Ok(None);
         }
         let start = Bound::Included(engine_key(keyspace | flag, partition, &[]));
         let end = Bound::Excluded(engine_key(KEYSPACES_END | flag, PartitionId(0), &[]));
         let first = self.db.scan((start, end), ScanLimits { entries: 1, bytes: 1 }, snapshot).await;
-        let first = first.map_err(|error| Refusal::of_read(&error))?;
+        let first = first.map_err(|error| refusal::of_read(&error))?;
         let key = first.entries.first().map(|(key, _)| key).or(first.next.as_ref());
         Ok(key.and_then(|key| range_of(key)).map(|(keyspace, partition)| (keyspace & !flag, partition)))
     }

@@ -52,8 +52,9 @@ use stormglass_world::{AnyClusterWorld, Clock, WallTime, World, probe};
 
 use crate::data_model::{DataModel, KeyValue};
 use crate::flow::replica_admission::Load;
-use crate::flow::{Flow, Refusal};
+use crate::flow::{Flow, refusal};
 use crate::metrics::Metrics;
+use crate::outcome::{Error, ErrorCode};
 use crate::replica_set::{Admission, Disk, Request, admit};
 use crate::ring::{PartitionId, Placement};
 use crate::versioning::{HybridClock, Merged, ReadRow, Readings, Stamp, StampBound, merge};
@@ -111,11 +112,11 @@ impl Origin {
     }
 
     /// Converts from the wire format. An unknown origin is rejected, since guessing could skip or misapply the stamp check.
-    pub(crate) fn from_wire(number: u32) -> Result<Self, Refusal> {
+    pub(crate) fn from_wire(number: u32) -> Result<Self, Error> {
         match number {
             ReplicaPut::ORIGIN_NEW => Ok(Self::New),
             ReplicaPut::ORIGIN_REPAIR => Ok(Self::Repair),
-            _ => Err(Refusal::definite(format!(
+            _ => Err(refusal::unavailable(format!(
                 "unknown write origin {number}; check that all nodes run the same version"
             ))),
         }
@@ -302,9 +303,9 @@ impl Replica {
     }
 
     /// Records a refusal caused by unreadable data, for the node's log.
-    pub(crate) fn note(&self, refusal: &Refusal) {
-        if refusal.is_damage {
-            self.failures.note(&refusal.reason);
+    pub(crate) fn note(&self, refusal: &Error) {
+        if refusal.code == ErrorCode::CorruptData {
+            self.failures.note(&refusal.message);
         }
     }
 
@@ -322,13 +323,13 @@ impl Replica {
     }
 
     /// Syncs the log on a node that acknowledges ordinary writes before they are synced.
-    pub(crate) async fn sync_relaxed_writes(&self) -> Result<(), Refusal> {
+    pub(crate) async fn sync_relaxed_writes(&self) -> Result<(), Error> {
         if self.life == 0 {
             return Ok(());
         }
         let written = self.db.sequence();
         // The caller's write is in the log already, even if the engine refuses the sync.
-        self.db.sync().await.map_err(|error| Refusal { may_have_applied: true, ..Refusal::of_write(&error) })?;
+        self.db.sync().await.map_err(|error| refusal::of_write(&error).unknown_if(true))?;
         self.acknowledged.raise(written.0);
         Ok(())
     }
@@ -340,23 +341,23 @@ impl Replica {
     }
 
     /// Reads a key of which this node is a current or next replica. During a rebuild, the coordinator decides whether the response counts.
-    pub(crate) async fn get(&self, key: &[u8]) -> Result<Option<ReadRow>, Refusal> {
+    pub(crate) async fn get(&self, key: &[u8]) -> Result<Option<ReadRow>, Error> {
         let key = self.own_key(key, Request::Confirm)?;
-        match self.db.get(&key).await.map_err(|error| Refusal::of_read(&error))? {
+        match self.db.get(&key).await.map_err(|error| refusal::of_read(&error))? {
             Some(entry) => self.decode(entry.value).inspect(|row| self.check_bounded(row)).map(Some),
             None => Ok(None),
         }
     }
 
     /// What reading a key costs on this disk.
-    pub(crate) async fn explain(&self, key: &[u8]) -> Result<engine::Explanation, Refusal> {
+    pub(crate) async fn explain(&self, key: &[u8]) -> Result<engine::Explanation, Error> {
         let key = self.own_key(key, Request::Confirm)?;
-        self.db.explain(&key).await.map_err(|error| Refusal::of_read(&error))
+        self.db.explain(&key).await.map_err(|error| refusal::of_read(&error))
     }
 
     /// Stores `row` unless a newer one exists. Returns the stamp now stored.
-    pub(crate) async fn put(&self, key: &[u8], row: Bytes, origin: Origin) -> Result<Stamp, Refusal> {
-        let incoming = ReadRow::decode(row).map_err(|error| Refusal::definite(error.to_string()))?;
+    pub(crate) async fn put(&self, key: &[u8], row: Bytes, origin: Origin) -> Result<Stamp, Error> {
+        let incoming = ReadRow::decode(row).map_err(|error| refusal::unavailable(error.to_string()))?;
         let stamp = incoming.row.stamp;
         let engine_key = self.own_key(key, Request::Write)?;
         let of = (self.placement.keyspace(), self.placement.partition_of(key));
@@ -376,7 +377,7 @@ impl Replica {
             let expected = match (entry, &held) {
                 (Some(_), Some(held)) if merged == Merged::Held => {
                     let is_another = held.siblings.is_none() && held.row.stamp == stamp && *held != incoming;
-                    return if is_another { Err(Refusal::definite(TWICE)) } else { Ok(held.row.stamp) };
+                    return if is_another { Err(refusal::unavailable(TWICE)) } else { Ok(held.row.stamp) };
                 }
                 (Some(entry), _) => Expected::At(entry.sequence),
                 (None, _) => Expected::Absent,
@@ -386,7 +387,7 @@ impl Replica {
             if let Some(floor) = self.watermarks.above(of, stamp.time) {
                 if origin == Origin::New && stamp.time < floor.promised {
                     probe("replica: a write is below the GC watermark");
-                    return Err(Refusal::definite(format!(
+                    return Err(refusal::unavailable(format!(
                         "the write's timestamp {stamp} is below the tombstone GC watermark; correct the clock of {}",
                         stamp.node
                     )));
@@ -395,7 +396,7 @@ impl Replica {
                     probe("replica: a write arrives for a purged key");
                     // The row was deleted, and its tombstone has been purged.
                     let is_deletion = incoming.deleted_at().is_some_and(|time| time < floor.closed);
-                    return if is_deletion { Ok(stamp) } else { Err(Refusal::definite(DELETED)) };
+                    return if is_deletion { Ok(stamp) } else { Err(refusal::unavailable(DELETED)) };
                 }
             }
             if origin == Origin::New {
@@ -425,19 +426,19 @@ impl Replica {
                 }
                 Err(error) => {
                     probe("replica: a put cannot be stored");
-                    return Err(Refusal::of_write(&error));
+                    return Err(refusal::of_write(&error));
                 }
             }
         }
     }
 
-    async fn read_for_write(&self, engine_key: &[u8]) -> Result<(Option<Entry>, Sequence), Refusal> {
+    async fn read_for_write(&self, engine_key: &[u8]) -> Result<(Option<Entry>, Sequence), Error> {
         let reader = self.db.reader();
-        Ok((reader.get(engine_key).await.map_err(|error| Refusal::of_read(&error))?, reader.sequence()))
+        Ok((reader.get(engine_key).await.map_err(|error| refusal::of_read(&error))?, reader.sequence()))
     }
 
     /// The stamp of a key's row, which a new write must exceed.
-    pub(crate) async fn stamp_of(&self, key: &[u8]) -> Result<Option<Stamp>, Refusal> {
+    pub(crate) async fn stamp_of(&self, key: &[u8]) -> Result<Option<Stamp>, Error> {
         let (entry, _) = self.read_for_write(&self.own_key(key, Request::Confirm)?).await?;
         entry.map(|entry| Ok(self.decode(entry.value)?.row.stamp)).transpose()
     }
@@ -452,12 +453,12 @@ impl Replica {
         HybridClock::too_far_ahead(stamp, self.guarded_time(), self.max_clock_offset)
     }
 
-    fn judge(&self, stamp: Stamp) -> Result<(), Refusal> {
+    fn judge(&self, stamp: Stamp) -> Result<(), Error> {
         let wall = self.guarded_time();
         if HybridClock::too_far_ahead(stamp, wall, self.max_clock_offset) {
             probe("replica: a write is too far ahead of the clock");
             let ahead = Duration::from_micros(stamp.wall_micros() - wall.micros);
-            return Err(Refusal::definite(format!(
+            return Err(refusal::unavailable(format!(
                 "the write's timestamp {stamp} is {ahead:?} ahead of this node's clock, more than max_clock_offset \
                  ({:?}); synchronize the clocks",
                 self.max_clock_offset
@@ -467,15 +468,15 @@ impl Replica {
     }
 
     /// The engine key of a user key. Fails if this disk may not serve the request.
-    fn own_key(&self, key: &[u8], request: Request) -> Result<InlineKey, Refusal> {
-        crate::limits::check_key(key).map_err(|error| Refusal::definite(error.to_string()))?;
+    fn own_key(&self, key: &[u8], request: Request) -> Result<InlineKey, Error> {
+        crate::limits::check_key(key).map_err(|error| refusal::unavailable(error.to_string()))?;
         let partition = self.placement.partition_of(key);
         self.admit(partition, request)?;
         Ok(inline_key(self.placement.keyspace(), partition, key))
     }
 
     /// Rejects requests that this disk may not serve. The caller has checked that the epoch is current and persisted.
-    fn admit(&self, partition: PartitionId, request: Request) -> Result<(), Refusal> {
+    fn admit(&self, partition: PartitionId, request: Request) -> Result<(), Error> {
         let is_another = self.is_another.load(atomic::Ordering::Acquire);
         if self.placement.new_disks().is_empty()
             && !is_another
@@ -486,22 +487,22 @@ impl Replica {
             return Ok(());
         }
         if self.placement.replicas(partition).is_empty() {
-            return Err(Refusal::definite(format!("{} is not a member of a cluster yet", self.node)));
+            return Err(refusal::unavailable(format!("{} is not a member of a cluster yet", self.node)));
         }
         let configuration = self.placement.configuration(partition);
         let own = self.own_disk();
         match admit(&configuration, own, configuration.epoch(), request) {
             Admission::Serve => Ok(()),
             _ if !self.placement.concerned(partition).contains(&self.node) => {
-                Err(Refusal::definite(format!("{} is not a replica of partition {partition}", self.node)))
+                Err(refusal::unavailable(format!("{} is not a replica of partition {partition}", self.node)))
             }
             _ if configuration.has(own) => {
                 probe("replica: a request arrives during a rebuild");
-                Err(Refusal::definite("the replica is being rebuilt"))
+                Err(refusal::unavailable("the replica is being rebuilt"))
             }
             _ => {
                 probe("replica: another disk is registered for the node");
-                Err(Refusal::definite("the cluster has a different disk registered for this node"))
+                Err(refusal::unavailable("the cluster has a different disk registered for this node"))
             }
         }
     }
@@ -515,19 +516,18 @@ impl Replica {
     }
 
     /// Refuses unless the metadata group has confirmed this disk as the node's, and it is not being rebuilt.
-    fn check_source(&self) -> Result<(), Refusal> {
+    fn check_source(&self) -> Result<(), Error> {
         let own = self.own_disk();
         let is_complete = own == self.placement.disk(self.node) && !self.placement.is_filling(self.node, own.number);
         if is_complete && self.epochs.is_confirmed() {
             Ok(())
         } else {
-            Err(Refusal::definite("the node's disk is not in service yet"))
+            Err(refusal::unavailable("the node's disk is not in service yet"))
         }
     }
 
-    fn decode(&self, value: Bytes) -> Result<ReadRow, Refusal> {
-        let damaged =
-            |error| Refusal { is_damage: true, ..Refusal::definite(format!("the stored row is corrupt: {error}")) };
+    fn decode(&self, value: Bytes) -> Result<ReadRow, Error> {
+        let damaged = |error| refusal::corrupt(format!("the stored row is corrupt: {error}"));
         ReadRow::decode(value).map_err(damaged)
     }
 }

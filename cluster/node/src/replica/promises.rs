@@ -18,7 +18,8 @@ use engine::world::{Limit, probe};
 use engine::{Batch, Entry, Expected, ScanLimits};
 
 use super::{InlineKey, PREFIX_BYTES, Replica, engine_key, inline_key, keys_of};
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::register::{Ballot, Promise};
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;
@@ -66,8 +67,8 @@ pub(super) fn write(promise: Promise) -> Vec<u8> {
     bytes.chain(told_under.into_iter().flat_map(|promise| promise.time.to_be_bytes())).collect()
 }
 
-pub(super) fn read(entry: &Entry) -> Result<Promise, Refusal> {
-    let corrupt = || Refusal { is_damage: true, ..Refusal::definite("a stored Paxos promise is corrupt") };
+pub(super) fn read(entry: &Entry) -> Result<Promise, Error> {
+    let corrupt = || refusal::corrupt("a stored Paxos promise is corrupt");
     promise_in(&entry.value).ok_or_else(corrupt)
 }
 
@@ -116,7 +117,7 @@ impl Replica {
         (from, until): (&[u8], &[u8]),
         rows: &BTreeMap<Bytes, Ballot>,
         (closed, old): (u64, u64),
-    ) -> Result<u64, Refusal> {
+    ) -> Result<u64, Error> {
         let epoch = self.placement.ballot_epoch(partition);
         let mut from = Bytes::copy_from_slice(from);
         let mut left = 0;
@@ -124,7 +125,7 @@ impl Replica {
             let keys = keys_of(self.placement.keyspace() | BESIDE, partition, &from, until);
             let limits = ScanLimits { entries: PAGE_PROMISES.get(), bytes: PAGE_BYTES };
             let found =
-                self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+                self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| refusal::of_read(&error))?;
             for (key, entry) in found.entries {
                 let promised = read(&entry)?.ballot;
                 let is_reached = rows.get(&key[PREFIX_BYTES..]).is_some_and(|held| *held >= promised);

@@ -15,7 +15,8 @@ use engine::world::{Limit, probe};
 use engine::{Batch, Snapshot};
 
 use super::{PREFIX_BYTES, Replica, generation};
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::ring::PartitionId;
 use crate::versioning::{Merged, ReadRow, Siblings, StampBound, merge};
 
@@ -73,12 +74,12 @@ impl Replica {
         mut range: Range<Bytes>,
         candidates: &Candidates,
         replacement: Replacement<'_>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), Error> {
         let (mut keys_max, mut conflicts) = (KEYS_MAX.get(), 0);
         while !range.is_empty() {
             let snapshot = self.db.snapshot();
             let draft =
-                self.draft(&range, candidates, keys_max, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
+                self.draft(&range, candidates, keys_max, &snapshot).await.map_err(|error| refusal::of_read(&error))?;
             let end = draft.end.clone();
             let (batch, highest) = self.complete(draft, candidates, &replacement).await?;
             match self.write_rows(batch, highest).await {
@@ -89,7 +90,7 @@ impl Replica {
                     probe("healing: a range replacement is retried");
                     (keys_max, conflicts) = (keys_max.div_ceil(2), conflicts + 1);
                 }
-                Err(error) => return Err(Refusal::of_write(&error)),
+                Err(error) => return Err(refusal::of_write(&error)),
             }
         }
         Ok(())
@@ -140,7 +141,7 @@ impl Replica {
         draft: Draft,
         candidates: &Candidates,
         replacement: &Replacement<'_>,
-    ) -> Result<(Batch, u64), Refusal> {
+    ) -> Result<(Batch, u64), Error> {
         let mut batch = draft.batch;
         let mut highest = 0;
         for (key, salvaged) in draft.lost {
@@ -166,7 +167,7 @@ impl Replica {
             };
         }
         if let Replacement::Rows { partition, keeps_siblings: true, .. } = replacement {
-            batch = generation::advance(&self.db, *partition, batch).await.map_err(|error| Refusal::of_read(&error))?;
+            batch = generation::advance(&self.db, *partition, batch).await.map_err(|error| refusal::of_read(&error))?;
         }
         Ok((batch, highest))
     }

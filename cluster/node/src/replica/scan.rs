@@ -15,9 +15,10 @@ use engine::{Direction, Iter, ScanLimits, ScanPage, Snapshot};
 use super::keys::PREFIX_BYTES;
 use super::scan_gaps::Gap;
 use super::{Replica, keys_of};
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::message::{KeyRange, ScanRequest};
 use crate::order::Order;
+use crate::outcome::Error;
 use crate::replica_set::Request;
 use crate::ring::PartitionId;
 
@@ -37,16 +38,16 @@ pub(crate) struct ReplicaPage {
 
 impl Replica {
     /// Fails if this disk cannot serve reads yet.
-    pub(crate) fn answers_reads(&self) -> Result<(), Refusal> {
+    pub(crate) fn answers_reads(&self) -> Result<(), Error> {
         // A disk is rebuilt as a whole, so checking one partition is enough.
         self.placement.held_by(self.node).next().map_or(Ok(()), |first| self.admit(first, Request::Read))
     }
 
     /// Fails if the limit is invalid or the disk cannot serve reads.
-    pub(super) fn check_page(&self, limit: usize) -> Result<(), Refusal> {
+    pub(super) fn check_page(&self, limit: usize) -> Result<(), Error> {
         if limit == 0 || limit > crate::limits::MAX_SCAN_ROWS {
             let most = crate::limits::MAX_SCAN_ROWS;
-            return Err(Refusal::definite(format!("invalid page size {limit}: expected 1 to {most} rows")));
+            return Err(refusal::unavailable(format!("invalid page size {limit}: expected 1 to {most} rows")));
         }
         self.answers_reads()
     }
@@ -58,7 +59,7 @@ impl Replica {
     }
 
     /// One page of a range of keys.
-    pub(crate) async fn scan(&self, request: &ScanRequest, reply_bytes_max: usize) -> Result<ReplicaPage, Refusal> {
+    pub(crate) async fn scan(&self, request: &ScanRequest, reply_bytes_max: usize) -> Result<ReplicaPage, Error> {
         let limit = request.limit as usize;
         self.check_page(limit)?;
         // Enough to show that the page exceeds what may be returned.
@@ -86,8 +87,8 @@ impl Replica {
         limits: ScanLimits,
         order: Order,
         snapshot: &Snapshot,
-    ) -> Result<ScanPage, Refusal> {
-        let unreadable = |error| Refusal::of_read(&error);
+    ) -> Result<ScanPage, Error> {
+        let unreadable = |error| refusal::of_read(&error);
         if order == Order::Ascending {
             return self.db.scan(range, limits, snapshot).await.map_err(unreadable);
         }
@@ -122,7 +123,7 @@ struct PartitionMerge<'a> {
 }
 
 impl PartitionMerge<'_> {
-    async fn run(mut self) -> Result<ReplicaPage, Refusal> {
+    async fn run(mut self) -> Result<ReplicaPage, Error> {
         let replica = self.replica;
         let order = self.page.order;
         let partitions = replica.placement.of_range(&self.range.from, &self.range.until);
@@ -150,14 +151,9 @@ impl PartitionMerge<'_> {
     }
 
     /// Adds a partition's next row to the page. `last_key` is that of the row that `rows` gave before.
-    async fn advance(
-        &mut self,
-        partition: PartitionId,
-        last_key: Option<Bytes>,
-        mut rows: Rows,
-    ) -> Result<(), Refusal> {
+    async fn advance(&mut self, partition: PartitionId, last_key: Option<Bytes>, mut rows: Rows) -> Result<(), Error> {
         let order = self.page.order;
-        let next = rows.next().await.map_err(|error| Refusal::of_read(&error))?;
+        let next = rows.next().await.map_err(|error| refusal::of_read(&error))?;
         let next = next.map(|(key, entry)| (key.slice(PREFIX_BYTES..), entry.value));
         if let Some(gaps) = &mut self.gaps {
             let keys = (last_key.as_ref(), next.as_ref().map(|(key, _)| key));
@@ -171,7 +167,7 @@ impl PartitionMerge<'_> {
     }
 
     /// A seek to the `first` row, if that is known, need not read the block of the row before.
-    fn open(&self, partition: PartitionId, first: Option<&Bytes>) -> Result<Rows, Refusal> {
+    fn open(&self, partition: PartitionId, first: Option<&Bytes>) -> Result<Rows, Error> {
         let order = self.page.order;
         // The first row beyond the page is read in any case, and a gap must know its key.
         let end = self.page.complete_until().filter(|_| self.gaps.is_none());
@@ -179,7 +175,7 @@ impl PartitionMerge<'_> {
         let (from, until) = order.up_to(order.beyond((self.range.from.clone(), self.range.until.clone()), start), end);
         let keys = keys_of(self.replica.placement.keyspace(), partition, &from, &until);
         let direction = if order == Order::Ascending { Direction::Forward } else { Direction::Backward };
-        self.replica.db.iterate(keys, direction, self.snapshot).map(Box::new).map_err(|error| Refusal::of_read(&error))
+        self.replica.db.iterate(keys, direction, self.snapshot).map(Box::new).map_err(|error| refusal::of_read(&error))
     }
 
     /// Adds a cursor, and closes those that are beyond the end of the page.

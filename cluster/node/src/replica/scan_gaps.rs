@@ -11,9 +11,10 @@ use engine::{Sequence, Snapshot};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::{Replica, keys_of};
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::message::KeyRange;
 use crate::order::Order;
+use crate::outcome::Error;
 use crate::ring::PartitionId;
 
 /// As many concurrent scans of one keyspace keep their gaps.
@@ -87,7 +88,7 @@ impl Replica {
         partition: PartitionId,
         (range, order): (&KeyRange, Order),
         snapshot: &Snapshot,
-    ) -> Result<Option<Gap>, Refusal> {
+    ) -> Result<Option<Gap>, Error> {
         let keyspace = self.placement.keyspace();
         let serves = |gap: &&Gap| gap.sequence <= snapshot.sequence() && gap.serves(range, order);
         let found = self
@@ -98,7 +99,7 @@ impl Replica {
             .and_then(|gaps| gaps.iter().find(serves).cloned());
         let Some(gap) = found else { return Ok(None) };
         let keys = keys_of(keyspace, partition, &gap.empty.from, &gap.empty.until);
-        if self.db.has_changed(keys, gap.sequence, snapshot).await.map_err(|error| Refusal::of_read(&error))? {
+        if self.db.has_changed(keys, gap.sequence, snapshot).await.map_err(|error| refusal::of_read(&error))? {
             return Ok(None);
         }
         probe("scan: a partition's next key is remembered");

@@ -14,7 +14,7 @@ use smallvec::SmallVec;
 
 use super::digests::omit_known_row;
 use super::{Origin, PAGE_BYTES, Replica, ReplicaPage};
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::flow::replica_admission::DEFERRAL;
 use crate::message::{Claim, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::outcome::{Cause, Error, ErrorCode};
@@ -66,7 +66,7 @@ pub(crate) fn serve_write(replica: &Replica, request: ReplicaRequest) -> impl Fu
     })
 }
 
-async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
+async fn serve<F: Future<Output = Result<ReplicaReply, Error>>>(
     replica: &Replica,
     request: ReplicaRequest,
     reply_bytes_max: usize,
@@ -103,18 +103,14 @@ async fn serve<F: Future<Output = Result<ReplicaReply, Refusal>>>(
         if is_write && answer.is_ok() {
             replica.note_written();
         }
-        has_made_dot = is_update && answer.as_ref().err().is_none_or(|refusal| refusal.may_have_applied);
+        has_made_dot = is_update && answer.as_ref().err().is_none_or(Error::is_unknown);
     }
     if let Some(newer) = replica.newer_epoch_behind(fence).filter(|_| !has_made_dot) {
         answer = Ok(outdated(own, newer));
     }
     let mut reply = answer.unwrap_or_else(|refusal| {
         replica.note(&refusal);
-        let general = if refusal.is_damage { ErrorCode::CorruptData } else { ErrorCode::Unavailable };
-        let error = Error::not_applied(refusal.code.unwrap_or(general), refusal.reason)
-            .with_cause(refusal.cause)
-            .unknown_if(refusal.may_have_applied);
-        ReplicaReply { refused: Some(error), ..Default::default() }
+        ReplicaReply { refused: Some(refusal), ..Default::default() }
     });
     serving.iter().for_each(|serving| replica.check_reply(serving, &reply));
     if let Some(claim) = claim {
@@ -171,11 +167,11 @@ pub(crate) async fn serve_batch(
 }
 
 /// Repeats a write for as long as admission control defers it. A deferred write has changed nothing, and all its checks run again.
-async fn answer_once_admitted<F: Future<Output = Result<ReplicaReply, Refusal>>>(
+async fn answer_once_admitted<F: Future<Output = Result<ReplicaReply, Error>>>(
     replica: &Replica,
     request: ReplicaRequest,
     answer_with: impl Fn(ReplicaRequest) -> F,
-) -> Result<ReplicaReply, Refusal> {
+) -> Result<ReplicaReply, Error> {
     let may_be_deferred =
         matches!(request, ReplicaRequest::Put(_) | ReplicaRequest::Update(_) | ReplicaRequest::Vote(_));
     let clock = replica.world().clock();
@@ -183,7 +179,7 @@ async fn answer_once_admitted<F: Future<Output = Result<ReplicaReply, Refusal>>>
     loop {
         let repetition = may_be_deferred.then(|| attempt.clone());
         match (answer_with(attempt).await, repetition) {
-            (Err(refusal), Some(repetition)) if refusal.is_deferral => {
+            (Err(refusal), Some(repetition)) if refusal::is_deferral(&refusal) => {
                 clock.sleep_until(clock.now() + DEFERRAL).await;
                 if replica.newer_epoch_behind(replica.fence_of(&repetition)).is_some() {
                     return Err(refusal);
@@ -199,7 +195,7 @@ async fn answer_replica(
     replica: &Replica,
     request: ReplicaRequest,
     reply_bytes_max: usize,
-) -> Result<ReplicaReply, Refusal> {
+) -> Result<ReplicaReply, Error> {
     match request {
         ReplicaRequest::Get(get) => {
             replica.get(&get.key).await.map(|row| ReplicaReply { row: row.map(|row| row.stored), ..Default::default() })
@@ -235,7 +231,7 @@ async fn answer_replica(
     }
 }
 
-async fn answer_put(replica: &Replica, put: ReplicaPut) -> Result<ReplicaReply, Refusal> {
+async fn answer_put(replica: &Replica, put: ReplicaPut) -> Result<ReplicaReply, Error> {
     let mut stamp = replica.put(&put.key, put.row, Origin::from_wire(put.origin)?).await?;
     if replica.model().has_covering_tombstones() {
         stamp = Box::pin(replica.beaten(&put.key, stamp)).await?;
@@ -243,12 +239,12 @@ async fn answer_put(replica: &Replica, put: ReplicaPut) -> Result<ReplicaReply, 
     Ok(ReplicaReply { version: Some(stamp.into()), ..Default::default() })
 }
 
-async fn answer_claim(replica: &Replica, Claim { key, promise, is_first, .. }: Claim) -> Result<ReplicaReply, Refusal> {
+async fn answer_claim(replica: &Replica, Claim { key, promise, is_first, .. }: Claim) -> Result<ReplicaReply, Error> {
     let promise = promise.and_then(|promise| Stamp::try_from(promise).ok()).ok_or_else(no_ballot)?;
     Ok(replica.claim(&key, promise, is_first).await?.map_or_else(preempted, holds))
 }
 
-async fn answer_scan(replica: &Replica, scan: ScanRequest, reply_bytes_max: usize) -> Result<ReplicaReply, Refusal> {
+async fn answer_scan(replica: &Replica, scan: ScanRequest, reply_bytes_max: usize) -> Result<ReplicaReply, Error> {
     let page = match &scan.index {
         Some(range) => replica.scan_index(range, &scan, reply_bytes_max).await?,
         None => replica.scan(&scan, reply_bytes_max).await?,
@@ -264,7 +260,7 @@ fn page_reply(page: ReplicaPage) -> ReplicaReply {
 }
 
 /// Handles a vote request on a replica.
-async fn answer_vote(replica: &Replica, vote: ReplicaVote) -> Result<ReplicaReply, Refusal> {
+async fn answer_vote(replica: &Replica, vote: ReplicaVote) -> Result<ReplicaReply, Error> {
     let answered = match vote {
         ReplicaVote { key, ballot: None, row: None } => Ok(holds(replica.look(&key).await?)),
         ReplicaVote { key, ballot: Some(ballot), row: None } => {
@@ -282,8 +278,8 @@ async fn answer_vote(replica: &Replica, vote: ReplicaVote) -> Result<ReplicaRepl
     Ok(answered.unwrap_or_else(preempted))
 }
 
-fn no_ballot() -> Refusal {
-    Refusal::definite("malformed ballot")
+fn no_ballot() -> Error {
+    refusal::unavailable("malformed ballot")
 }
 
 fn holds(vote: Vote) -> ReplicaReply {
@@ -297,7 +293,7 @@ fn preempted(Refused(ahead): Refused) -> ReplicaReply {
 }
 
 /// Handles a repair or hint request on a replica.
-async fn answer_repair(replica: &Replica, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
+async fn answer_repair(replica: &Replica, request: ReplicaRequest) -> Result<ReplicaReply, Error> {
     let are_hints = matches!(request, ReplicaRequest::Hints(_));
     if are_hints {
         replica.load().admit_hints(replica.world().clock().now())?;
@@ -323,7 +319,7 @@ async fn answer_repair(replica: &Replica, request: ReplicaRequest) -> Result<Rep
             replica.settle(&step).await?;
             (Vec::new(), ReplicaCompared::default())
         }
-        _ => return Err(Refusal::definite("malformed repair request")),
+        _ => return Err(refusal::unavailable("malformed repair request")),
     };
     Ok(ReplicaReply { rows, compared: Some(Box::new(compared)), ..Default::default() })
 }

@@ -13,9 +13,10 @@ use parking_lot::{Mutex, MutexGuard};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::{PREFIX_BYTES, Replica, keys_of};
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::message::{KeyRange, ScanRequest};
 use crate::order::Order;
+use crate::outcome::Error;
 use crate::ring::PartitionId;
 
 /// All are forgotten beyond this many.
@@ -58,7 +59,7 @@ impl Digests {
 
 impl Replica {
     /// `None` if the scan skips nothing.
-    pub(super) async fn digest_skipped(&self, request: &ScanRequest) -> Result<Option<u64>, Refusal> {
+    pub(super) async fn digest_skipped(&self, request: &ScanRequest) -> Result<Option<u64>, Error> {
         let Some(start) = &request.skipped_from else { return Ok(None) };
         let order = request.order;
         let end = order.start((&request.from, &request.until));
@@ -87,18 +88,18 @@ impl Replica {
         self.placement.of_range(&range.from, &range.until).filter(|partition| self.holds(*partition))
     }
 
-    async fn has_changed(&self, range: &KeyRange, since: Sequence, snapshot: &Snapshot) -> Result<bool, Refusal> {
+    async fn has_changed(&self, range: &KeyRange, since: Sequence, snapshot: &Snapshot) -> Result<bool, Error> {
         for partition in self.held_in(range) {
             let keys = keys_of(self.placement.keyspace(), partition, &range.from, &range.until);
-            if self.db.has_changed(keys, since, snapshot).await.map_err(|error| Refusal::of_read(&error))? {
+            if self.db.has_changed(keys, since, snapshot).await.map_err(|error| refusal::of_read(&error))? {
                 return Ok(true);
             }
         }
         Ok(false)
     }
 
-    async fn digest_of(&self, range: &KeyRange, snapshot: &Snapshot) -> Result<u64, Refusal> {
-        let unreadable = |error| Refusal::of_read(&error);
+    async fn digest_of(&self, range: &KeyRange, snapshot: &Snapshot) -> Result<u64, Error> {
+        let unreadable = |error| refusal::of_read(&error);
         let mut digest = 0;
         for partition in self.held_in(range).filter(|_| range.from != range.until) {
             let keys = keys_of(self.placement.keyspace(), partition, &range.from, &range.until);

@@ -13,7 +13,8 @@ use engine::{Batch, Expected, ScanLimits, Sequence};
 
 use super::scan::ReplicaPage;
 use super::{PREFIX_BYTES, Replica, keys_of};
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::replica_set::Request;
 use crate::ring::PartitionId;
 use crate::versioning::{Merged, ReadRow, StampBound, merge, without_purged};
@@ -23,9 +24,9 @@ const PAGE_BYTES: usize = 256 << 10;
 
 impl Replica {
     /// Reads a page of a partition starting at `from`. Also returns the watermark below which this replica has every row.
-    pub(crate) async fn page_of(&self, partition: u32, from: &[u8]) -> Result<(ReplicaPage, u64), Refusal> {
+    pub(crate) async fn page_of(&self, partition: u32, from: &[u8]) -> Result<(ReplicaPage, u64), Error> {
         let partition = u16::try_from(partition).ok().filter(|number| u32::from(*number) < self.placement.partitions());
-        let partition = PartitionId(partition.ok_or_else(|| Refusal::definite("no such partition"))?);
+        let partition = PartitionId(partition.ok_or_else(|| refusal::unavailable("no such partition"))?);
         if self.placement.configuration(partition).pending_sources().contains(&self.node) {
             self.check_source()?;
         } else {
@@ -35,13 +36,13 @@ impl Replica {
     }
 
     /// Like `page_of`, without the admission check, so it also reads a partition that has moved away.
-    pub(crate) async fn stored_page(&self, partition: PartitionId, from: &[u8]) -> Result<(ReplicaPage, u64), Refusal> {
+    pub(crate) async fn stored_page(&self, partition: PartitionId, from: &[u8]) -> Result<(ReplicaPage, u64), Error> {
         // Read the watermark first: a later one could cover rows that this page lacks.
         let closed = self.watermarks.of((self.placement.keyspace(), partition)).closed;
         let is_small = self.world.buggify().fires_one_in(2, "a disk is filled with a few rows at a time");
         let limits = ScanLimits { entries: usize::MAX, bytes: if is_small { 1 } else { PAGE_BYTES } };
         let keys = keys_of(self.placement.keyspace(), partition, from, &[]);
-        let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+        let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| refusal::of_read(&error))?;
         // Expired cells are sent too: this node's clock may be wrong.
         let rows = page.entries.into_iter().map(|(key, entry)| (key.slice(PREFIX_BYTES..), entry.value)).collect();
         let complete_until = page.next.map(|next| next.slice(PREFIX_BYTES..));
@@ -49,7 +50,7 @@ impl Replica {
     }
 
     /// Merges rows from another replica. Returns how many were stored.
-    pub(crate) async fn take_in(&self, rows: &[(Bytes, Bytes)]) -> Result<usize, Refusal> {
+    pub(crate) async fn take_in(&self, rows: &[(Bytes, Bytes)]) -> Result<usize, Error> {
         self.take(rows, false).await
     }
 
@@ -61,7 +62,7 @@ impl Replica {
         (from, until): (&[u8], &[u8]),
         rows: &[(Bytes, Bytes)],
         closed: u64,
-    ) -> Result<usize, Refusal> {
+    ) -> Result<usize, Error> {
         let taken = self.take(rows, true).await?;
         if closed == 0 {
             return Ok(taken);
@@ -71,7 +72,7 @@ impl Replica {
             let keys = keys_of(self.placement.keyspace(), partition, &from, until);
             let limits = ScanLimits { entries: usize::MAX, bytes: PAGE_BYTES };
             let held =
-                self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+                self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| refusal::of_read(&error))?;
             let mut gone = Vec::new();
             for (key, entry) in held.entries {
                 let place = rows.binary_search_by(|(other, _)| other[..].cmp(&key[PREFIX_BYTES..])).ok();
@@ -92,25 +93,25 @@ impl Replica {
     }
 
     /// Removes the siblings below the source's watermark that the source lacks.
-    async fn drop_purged_siblings(&self, key: &Bytes, source: Option<&ReadRow>, closed: u64) -> Result<(), Refusal> {
-        while let Some(entry) = self.db.get(key).await.map_err(|error| Refusal::of_read(&error))?
+    async fn drop_purged_siblings(&self, key: &Bytes, source: Option<&ReadRow>, closed: u64) -> Result<(), Error> {
+        while let Some(entry) = self.db.get(key).await.map_err(|error| refusal::of_read(&error))?
             && let Some(kept) = without_purged(&self.decode(entry.value)?, source, closed)
         {
             match self.db.write(Batch::new().put(key, &kept.stored).require(key, Expected::At(entry.sequence))).await {
                 Ok(_) | Err(engine::Error::PreconditionFailed { .. }) => {}
-                Err(error) => return Err(Refusal::of_write(&error)),
+                Err(error) => return Err(refusal::of_write(&error)),
             }
         }
         Ok(())
     }
 
     /// Physically deletes rows, except those overwritten since they were read.
-    pub(super) async fn remove(&self, rows: Vec<(Bytes, Sequence)>) -> Result<(), Refusal> {
+    pub(super) async fn remove(&self, rows: Vec<(Bytes, Sequence)>) -> Result<(), Error> {
         let mut batch =
             rows.iter().fold(Batch::new(), |batch, (key, at)| batch.delete(key).require(key, Expected::At(*at)));
         if self.model.has_indexes() {
             for (key, _) in &rows {
-                let held = self.db.get(key).await.map_err(|error| Refusal::of_read(&error))?;
+                let held = self.db.get(key).await.map_err(|error| refusal::of_read(&error))?;
                 let held = held.map(|held| self.decode(held.value)).transpose()?;
                 batch = self.with_entries(batch, &key[PREFIX_BYTES..], held.as_ref(), None).await?;
             }
@@ -128,11 +129,11 @@ impl Replica {
             // That row was overwritten. A conflict on any other key means that the index catalogue changed.
             Err(engine::Error::PreconditionFailed { key }) if rows.iter().any(|(row, _)| *row == key) => Ok(()),
             Err(engine::Error::PreconditionFailed { .. }) => Box::pin(self.remove(rows)).await,
-            Err(error) => Err(Refusal::of_write(&error)),
+            Err(error) => Err(refusal::of_write(&error)),
         }
     }
 
-    async fn take(&self, mut rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Refusal> {
+    async fn take(&self, mut rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Error> {
         let _pass = self.pass_hold().await;
         let mut count = 0;
         while !rows.is_empty() {
@@ -146,18 +147,18 @@ impl Replica {
         Ok(count)
     }
 
-    async fn take_distinct(&self, rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Refusal> {
+    async fn take_distinct(&self, rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Error> {
         loop {
             let mut batch = Batch::new();
             let mut count = 0;
             let mut highest = 0;
             for (key, row) in rows {
-                let incoming = ReadRow::decode(row.clone()).map_err(|error| Refusal::definite(error.to_string()))?;
+                let incoming = ReadRow::decode(row.clone()).map_err(|error| refusal::unavailable(error.to_string()))?;
                 let of = (self.placement.keyspace(), self.placement.partition_of(key));
                 // Only a serving replica has the watermark that keeps purged rows out, so hints wait until then.
                 let engine_key =
                     if fills { super::inline_key(of.0, of.1, key) } else { self.own_key(key, Request::Read)? };
-                let held = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
+                let held = self.db.get(&engine_key).await.map_err(|error| refusal::of_read(&error))?;
                 let mut before = None;
                 let mut new = incoming.clone();
                 let expected = match &held {
@@ -206,7 +207,7 @@ impl Replica {
                     return Ok(Box::pin(self.take_distinct(first, fills)).await?
                         + Box::pin(self.take_distinct(second, fills)).await?);
                 }
-                Err(error) => return Err(Refusal::of_write(&error)),
+                Err(error) => return Err(refusal::of_write(&error)),
             }
         }
     }

@@ -24,7 +24,8 @@ use stormglass_model::gc_clock::GcClock;
 use stormglass_world::{Instant, WallTime, probe};
 
 use super::system_key;
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::ring::PartitionId;
 
 /// The key prefix of watermark records, and the end of that prefix's range.
@@ -220,15 +221,15 @@ impl GcWatermarks {
         of: (u32, PartitionId),
         (promised, closed): (u64, u64),
         now: Instant,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), Error> {
         let (_, PartitionId(partition)) = of;
         let _raising = self.raising[usize::from(partition) % self.raising.len()].lock().await;
         let before = self.of(of);
         let floor = before.raised(promised, closed, self.kept(), now);
         if (floor.promised, floor.closed) != (before.promised, before.closed) {
             let record = [floor.promised.to_be_bytes(), floor.closed.to_be_bytes()].concat();
-            db.put(name(of), record).await.map_err(|error| Refusal::of_write(&error))?;
-            db.sync().await.map_err(|error| Refusal::of_write(&error))?;
+            db.put(name(of), record).await.map_err(|error| refusal::of_write(&error))?;
+            db.sync().await.map_err(|error| refusal::of_write(&error))?;
             probe("replica: a GC watermark is raised durably");
             self.put(of, floor);
         }

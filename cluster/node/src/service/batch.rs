@@ -293,8 +293,7 @@ fn write_request(batch: &WriteBatch, item: WriteItem) -> Result<Request, Error> 
     if condition.is_none() && !(keeps_expiry && value.is_some()) && batch.idempotency_key.is_none() {
         return Ok(match value {
             Some(value) => {
-                Put { message: ClientPut { key, value, level, timeout_micros: 0, token, keyspace, context }, options }
-                    .into()
+                Put::new(ClientPut { key, value, level, timeout_micros: 0, token, keyspace, context }, options).into()
             }
             None => ClientDelete { key, level, timeout_micros: 0, token, keyspace, context }.into(),
         });

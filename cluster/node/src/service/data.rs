@@ -190,7 +190,8 @@ impl Handler<ClientGet> for DataService {
 
 impl Handler<Put> for DataService {
     async fn handle(&self, call: Call, put: Put) -> Result<Outcome<WriteReply>, Error> {
-        let Put { message: ClientPut { key, value, level, token, keyspace, context, .. }, options } = put;
+        let options = put.options();
+        let ClientPut { key, value, level, token, keyspace, context, .. } = put.message;
         let write = Write { key, value: Some(value), token: session_token(token)?, causal_context: context, options };
         self.write(route(&call, keyspace, level, Access::Write), write).await
     }

@@ -196,7 +196,7 @@ impl Monitor {
             Some(progress) if coordinator.replica().is_rebuilding() => {
                 Some(format!("the node is rebuilding: {progress}"))
             }
-            _ => coordinator.replica().check_in_service().err().map(|refusal| refusal.reason),
+            _ => coordinator.replica().check_in_service().err().map(|refusal| refusal.message),
         };
         let awaits_vote = awaits_vote(&self.context.group.view().status);
         let out_of_service =

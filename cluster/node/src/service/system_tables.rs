@@ -198,7 +198,7 @@ impl Monitor {
         let coordinator = self.context.coordinator_of_name(&ask.keyspace)?;
         let replica = coordinator.replica();
         let explained = replica.explain(&ask.key).await;
-        let explained = explained.map_err(|refusal| Error::invalid_request(refusal.reason))?;
+        let explained = explained.map_err(|refusal| Error::invalid_request(refusal.message))?;
         Ok(serde_json::to_value(&explained).expect("an explanation serializes to JSON"))
     }
 }

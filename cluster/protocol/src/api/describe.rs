@@ -31,7 +31,7 @@ pub fn describe_request(frame: &Bytes) -> Option<(RequestClass, &'static str)> {
     Some(match request {
         Request::Get(_) => (Get, "get"),
         Request::GetBatch(_) => (Get, "batch get"),
-        Request::Put(put) if put.options.expiry.is_some() => (Put, "put with a TTL"),
+        Request::Put(put) if put.options().expiry.is_some() => (Put, "put with a TTL"),
         Request::Put(_) => (Put, "put"),
         Request::PutBatch(_) | Request::WriteBatch(_) => (Put, "batch write"),
         Request::Change(_) => (Put, "compare-and-set"),

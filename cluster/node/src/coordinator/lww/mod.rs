@@ -10,9 +10,10 @@ use std::time::Duration;
 use super::modes::{Read, Replication, Write, get_reply};
 use crate::api::{GetReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
-use crate::coordinator::{Coordinator, Late, NewWrite, NotStamped, Tried, UnstampedWrite};
+use crate::coordinator::{Coordinator, Late, NotStamped, StampedWrite, Tried};
+use crate::metadata::WriteOrder;
 use crate::outcome::Level;
-use crate::versioning::{Expiry, ReadRow, Stamp};
+use crate::versioning::{ReadRow, Stamp};
 
 pub(super) struct LastWriteWins;
 
@@ -32,10 +33,7 @@ impl Replication for LastWriteWins {
             Ok(warnings) => warnings,
             Err(failure) => return Outcome::of(Err(failure)),
         };
-        let Write { key, value, token, options, .. } = write;
-        let expires = options.expiry.and_then(Expiry::time);
-        let write = UnstampedWrite { key, value, expires, token, order: target.order };
-        let written = context.across_epochs(target, TimestampedWrite { write, stamped: None }).await;
+        let written = context.across_epochs(target, WriteAttempts { write, order: target.order, stamped: None }).await;
         written.map(|version| WriteReply { version, warnings })
     }
 }
@@ -54,13 +52,15 @@ impl Operation for Read {
     }
 }
 
-struct TimestampedWrite {
-    write: UnstampedWrite,
+/// What the attempts of one write share.
+struct WriteAttempts {
+    write: Write,
+    order: WriteOrder,
     /// Set by the first attempt that gets this far.
-    stamped: Option<NewWrite>,
+    stamped: Option<StampedWrite>,
 }
 
-impl Operation for TimestampedWrite {
+impl Operation for WriteAttempts {
     type Output = Stamp;
 
     async fn attempt(
@@ -72,7 +72,7 @@ impl Operation for TimestampedWrite {
         let may_be_stored = self.stamped.is_some();
         let stamped = match &mut self.stamped {
             Some(stamped) => stamped,
-            none => match coordinator.begin_write(&self.write, level, timeout).await {
+            none => match coordinator.begin_write(&self.write, self.order, level, timeout).await {
                 Ok(stamped) => {
                     // The row has a copy.
                     self.write.value = None;

@@ -18,29 +18,19 @@ use stormglass_world::{Clock, Instant, WallTime, World, probe};
 
 use super::bound_questions::Bounded;
 use crate::coordinator::fail_fast::{Wanted, in_vain};
+use crate::coordinator::modes::Write;
 use crate::coordinator::read::{ReadOperation, ReadStep};
-use crate::coordinator::{ConsistencyReport, Coordinator, Level, NewWrite, Nodes, Tried, majority};
+use crate::coordinator::{ConsistencyReport, Coordinator, Level, Nodes, StampedWrite, Tried, majority};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metadata::WriteOrder;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Outcome};
-use crate::versioning::{Expires, ReadRow, Row, Stamp};
+use crate::versioning::{Expiry, ReadRow, Row, Stamp};
 use crate::world::NodeId;
 use crate::{Feature, limits};
 
 /// How long a write waits for the local read of its key's version.
 const LOCAL_READ_TIMEOUT: Duration = Duration::from_millis(100);
-
-/// A client's write before it has a stamp.
-pub(crate) struct UnstampedWrite {
-    pub(crate) key: Bytes,
-    /// `None` deletes.
-    pub(crate) value: Option<Bytes>,
-    pub(crate) expires: Expires,
-    /// The newest version of the key that the client has seen.
-    pub(crate) token: Option<Stamp>,
-    pub(crate) order: WriteOrder,
-}
 
 /// Why a write has no stamp. Nothing was stored.
 pub(crate) struct NotStamped(pub(crate) Box<Tried<Stamp>>);
@@ -86,11 +76,12 @@ impl Coordinator {
     /// Validates and stamps a write. Nothing is stored yet.
     pub(crate) async fn begin_write(
         &self,
-        write: &UnstampedWrite,
+        write: &Write,
+        order: WriteOrder,
         level: Level,
         timeout: Duration,
-    ) -> Result<NewWrite, NotStamped> {
-        let UnstampedWrite { key, value, expires, token, order } = write;
+    ) -> Result<StampedWrite, NotStamped> {
+        let Write { key, value, token, options, .. } = write;
         if let Some(value) = value {
             limits::check_value(value).map_err(Error::from)?;
         }
@@ -99,7 +90,7 @@ impl Coordinator {
         let deadline = started + timeout;
         let (replicas, required) = self.replicas(key, level)?;
         let is_sole_replica = self.placement.replication() == 1 && *replicas == [self.node];
-        let is_ordered_by_clock = *order == WriteOrder::Clock || required < majority(replicas.len());
+        let is_ordered_by_clock = order == WriteOrder::Clock || required < majority(replicas.len());
         let known = if is_ordered_by_clock {
             self.known_version(key, &replicas).await
         } else {
@@ -117,8 +108,8 @@ impl Coordinator {
             .then(|| self.stamp_at(|| self.time_not_ahead(), floor).ok())
             .flatten();
         let stamp = corrected.map_or_else(|| self.stamp_at(|| self.replica.guarded_time(), floor), Ok)?;
-        let row = Row { stamp, value: value.clone() }.encode_expiring(*expires);
-        Ok(NewWrite { key: key.clone(), row, stamp, level, started, timeout, is_ordered_by_clock })
+        let row = Row { stamp, value: value.clone() }.encode_expiring(options.expiry.and_then(Expiry::time));
+        Ok(StampedWrite { key: key.clone(), row, stamp, level, started, timeout, is_ordered_by_clock })
     }
 
     /// Issues a stamp. The caller must have checked that the clock can be trusted.

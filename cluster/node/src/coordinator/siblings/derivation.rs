@@ -17,7 +17,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, Lane, World, probe};
 
-use crate::coordinator::{Coordinator, Inquiries, Level, NewWrite};
+use crate::coordinator::{Coordinator, Inquiries, Level, StampedWrite};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
@@ -61,7 +61,7 @@ impl Coordinator {
         (knowing, time, pinned): (Bytes, u64, Option<NodeId>),
         level: Level,
         timeout: Duration,
-    ) -> Result<NewWrite, NotBegun> {
+    ) -> Result<StampedWrite, NotBegun> {
         let started = self.world.clock().now();
         let (replicas, _) = self.replicas(&key, level)?;
         let is_candidate = |node: &NodeId| pinned.map_or(!self.gone.has(*node), |pinned| *node == pinned);
@@ -107,7 +107,7 @@ impl Coordinator {
             let row = reply.row.unwrap_or_default();
             let stamp =
                 Row::decode(row.clone()).map_err(|error| Error::unknown(ErrorCode::Internal, error.to_string()))?.stamp;
-            return Ok(NewWrite { key, row, stamp, level, started, timeout, is_ordered_by_clock: false });
+            return Ok(StampedWrite { key, row, stamp, level, started, timeout, is_ordered_by_clock: false });
         }
         let reason = if refused.is_empty() { "no replica can be reached".to_string() } else { refused.join("; ") };
         Err(invalid.unwrap_or_else(|| Error::not_applied(ErrorCode::Unavailable, reason).with_cause(cause)).into())

@@ -11,7 +11,7 @@ use stormglass_world::{Clock, World};
 use super::modes::{Read, Replication, Write, get_reply};
 use crate::api::{GetReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
-use crate::coordinator::{Coordinator, Late, NewWrite, NotBegun, Tried};
+use crate::coordinator::{Coordinator, Late, NotBegun, StampedWrite, Tried};
 use crate::outcome::Level;
 use crate::versioning::Stamp;
 use crate::world::NodeId;
@@ -48,7 +48,7 @@ struct SiblingWrite {
     /// A replica that may have applied the update in an earlier attempt.
     pinned: Option<NodeId>,
     /// The row that one replica has derived and stored.
-    derived: Option<NewWrite>,
+    derived: Option<StampedWrite>,
 }
 
 impl Operation for SiblingWrite {

@@ -155,7 +155,7 @@ impl Worker for IndexBuilder {
                 let work = coordinator.replica().keep_indexes(&wanted.collect::<Vec<_>>()).await;
                 is_more |= work == Ok(IndexWork::More);
                 if let Err(refusal) = work {
-                    report_failure(&self.context, "building an index", &refusal.reason);
+                    report_failure(&self.context, "building an index", &refusal.message);
                     has_failed = true;
                 }
             }

@@ -500,7 +500,7 @@ pub(crate) async fn read_local(coordinator: &Coordinator, selection: &Selection)
     loop {
         let read = ReplicaCells { selection: Some(page.clone()), partition: None, now_micros, whole: false };
         let ask = CellsRequest { read, omits_values: false };
-        let held = coordinator.replica().cells(ask).await.map_err(|refusal| refusal.reason)?;
+        let held = coordinator.replica().cells(ask).await.map_err(|refusal| refusal.message)?;
         for ReplicaRow { key, row } in held.rows {
             let row = Row::decode(row).map_err(|error| error.to_string())?;
             if picker.pick(&key, row.stamp, row.value.is_none()) == Picked::Taken {

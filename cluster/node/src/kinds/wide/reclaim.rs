@@ -71,7 +71,7 @@ impl CellReclaimer {
                     from = match replica.reclaim_page(partition, &mut reclaimer, &next).await {
                         Ok(next) => next,
                         Err(refusal) => {
-                            report_failure(context, "removing expired cells", &refusal.reason);
+                            report_failure(context, "removing expired cells", &refusal.message);
                             break;
                         }
                     };

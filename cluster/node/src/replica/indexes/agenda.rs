@@ -15,9 +15,10 @@ use engine::{Batch, Expected, ScanLimits};
 
 use super::{ENTRIES, prefix};
 use crate::documents::{key_of, write_entry};
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::internal_keys;
 use crate::message::ScanRequest;
+use crate::outcome::Error;
 use crate::replica::keys::partition_in;
 use crate::replica::scan::{Merged, ReplicaPage};
 use crate::replica::{InlineKey, Replica, engine_key, inline_key};
@@ -69,7 +70,7 @@ impl Replica {
     }
 
     /// One page of the keys that are due at once, each with an empty row that has its version.
-    pub(super) async fn scan_agenda(&self, request: &ScanRequest) -> Result<ReplicaPage, Refusal> {
+    pub(super) async fn scan_agenda(&self, request: &ScanRequest) -> Result<ReplicaPage, Error> {
         let keyspace = self.placement.keyspace();
         let limits = ScanLimits { entries: request.limit as usize, bytes: self.page_bytes() };
         let mut page = Merged::new(limits.entries, limits.bytes, request.order);
@@ -90,7 +91,7 @@ impl Replica {
         for (key, _) in std::mem::take(&mut page.rows) {
             let stored =
                 self.db.get_at(&engine_key(keyspace, self.placement.partition_of(&key), &key), &snapshot).await;
-            if let Some(stored) = stored.map_err(|error| Refusal::of_read(&error))? {
+            if let Some(stored) = stored.map_err(|error| refusal::of_read(&error))? {
                 page.rows.push((key, Row { stamp: self.decode(stored.value)?.version(), value: None }.encode()));
             }
         }
@@ -116,8 +117,8 @@ impl Replica {
     }
 
     /// Up to `limit` rows of a partition that are due at this time. It deletes the entries that their rows no longer have.
-    pub(crate) async fn due(&self, partition: PartitionId, now_micros: u64, limit: usize) -> Result<Vec<Due>, Refusal> {
-        let of_read = |error| Refusal::of_read(&error);
+    pub(crate) async fn due(&self, partition: PartitionId, now_micros: u64, limit: usize) -> Result<Vec<Due>, Error> {
+        let of_read = |error| refusal::of_read(&error);
         let start = prefix(self.placement.keyspace(), partition, AGENDA);
         let range = (Bound::Included(start.clone()), Bound::Excluded(self.agenda_key(partition, now_micros, &[])));
         let snapshot = self.db.snapshot();

@@ -19,7 +19,8 @@ use engine::{Batch, Expected, ScanLimits};
 
 use super::{Catalogue, KeptIndex, PROGRESS, Stage, prefix};
 use crate::documents::IndexDefinition;
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::replica::{PREFIX_BYTES, Replica, keys_of, system_key};
 use crate::ring::PartitionId;
 
@@ -40,7 +41,7 @@ pub(crate) enum Work {
 
 impl Replica {
     /// Performs one step of reconciling the local indexes with `wanted`.
-    pub(crate) async fn keep_indexes(&self, wanted: &[(u64, IndexDefinition)]) -> Result<Work, Refusal> {
+    pub(crate) async fn keep_indexes(&self, wanted: &[(u64, IndexDefinition)]) -> Result<Work, Error> {
         let catalogue = self.catalogue().await?;
         // After a restart the metadata may be older for a moment. A drop that began then is finished, and the index is built again.
         let is_wanted = |index: &KeptIndex| {
@@ -77,13 +78,13 @@ impl Replica {
         before: Catalogue,
         indexes: Vec<KeptIndex>,
         batch: Batch,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), Error> {
         let bytes = serde_json::to_vec(&indexes).expect("the index catalogue serializes to JSON");
         let batch = batch.put(&before.key, bytes).require(before.key, before.at);
-        self.db.write(batch).await.map(drop).map_err(|error| Refusal::of_write(&error))
+        self.db.write(batch).await.map(drop).map_err(|error| refusal::of_write(&error))
     }
 
-    async fn drop_index(&self, catalogue: Catalogue, old: &KeptIndex) -> Result<(), Refusal> {
+    async fn drop_index(&self, catalogue: Catalogue, old: &KeptIndex) -> Result<(), Error> {
         if old.stage != Stage::Dropped {
             let mut indexes = catalogue.indexes.clone();
             indexes.iter_mut().filter(|index| *index == old).for_each(|index| index.stage = Stage::Dropped);
@@ -95,7 +96,7 @@ impl Replica {
             let entries = (Bound::Included(from.clone()), Bound::Excluded(until.clone()));
             let one = ScanLimits { entries: 1, bytes: 1 };
             let found = self.db.scan(entries, one, &self.db.snapshot()).await;
-            if !found.map_err(|error| Refusal::of_read(&error))?.entries.is_empty() {
+            if !found.map_err(|error| refusal::of_read(&error))?.entries.is_empty() {
                 batch = batch.delete_range(from, Some(&until));
             }
         }
@@ -117,9 +118,9 @@ impl Replica {
     }
 
     /// Backfills the index for the next page of rows.
-    async fn build_page(&self, catalogue: Catalogue, index: &KeptIndex) -> Result<(), Refusal> {
+    async fn build_page(&self, catalogue: Catalogue, index: &KeptIndex) -> Result<(), Error> {
         let key = self.progress_key(index.id);
-        let progress = self.db.get(&key).await.map_err(|error| Refusal::of_read(&error))?;
+        let progress = self.db.get(&key).await.map_err(|error| refusal::of_read(&error))?;
         let progress = progress.map(|entry| entry.value).unwrap_or_default();
         // The progress record: the partition and the next user key in it.
         let (first, from) = match progress.split_first_chunk::<4>() {
@@ -147,7 +148,7 @@ impl Replica {
             let keys = keys_of(self.placement.keyspace(), partition, &from, &[]);
             let limits = ScanLimits { entries: usize::MAX, bytes };
             let page =
-                self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+                self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| refusal::of_read(&error))?;
             if page.entries.is_empty()
                 && page.next.is_none()
                 && let Some(next) = following.next()
@@ -182,7 +183,7 @@ impl Replica {
                     probe("index: a page of entries races with a write");
                     bytes = (bytes / 2).max(1);
                 }
-                Err(error) => return Err(Refusal::of_write(&error)),
+                Err(error) => return Err(refusal::of_write(&error)),
             }
         }
     }

@@ -12,7 +12,8 @@ use engine::world::{invariant, observer};
 
 use super::agenda::AGENDA;
 use super::{ENTRIES, KeptIndex, Stage, catalogue_key, prefix};
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::replica::{PREFIX_BYTES, Replica, keys_of};
 use crate::ring::PartitionId;
 
@@ -42,7 +43,8 @@ impl Replica {
             let (mut expected, mut found) = (BTreeSet::new(), BTreeSet::new());
             for index in indexes.iter().filter(|index| index.stage == Stage::Built && index.unswept.is_empty()) {
                 for (key, row) in &rows {
-                    expected.extend(self.entries_of_row(index, partition, key, row).map_err(|refusal| refusal.reason)?);
+                    expected
+                        .extend(self.entries_of_row(index, partition, key, row).map_err(|refusal| refusal.message)?);
                 }
                 let prefix = prefix(keyspace, partition, index.id);
                 found.extend(entries.iter().map(|(key, _)| key.clone()).filter(|key| key.starts_with(&prefix)));
@@ -58,14 +60,14 @@ impl Replica {
         partition: PartitionId,
         key: &[u8],
         row: &Bytes,
-    ) -> Result<Vec<Bytes>, Refusal> {
+    ) -> Result<Vec<Bytes>, Error> {
         let prefix = prefix(self.placement.keyspace(), partition, index.id);
         let entries = index.entries(self.model.value_format(), &key[PREFIX_BYTES..], &self.decode(row.clone())?);
         Ok(entries.keys().map(|entry| Bytes::from([&prefix, &entry[..]].concat())).collect())
     }
     /// Returns the number of entries checked and the faults found, or `None` while an index is being built, swept or dropped. For tests and
     /// tools only: it holds all entries in memory.
-    pub(crate) async fn check_indexes(&self) -> Result<Option<(usize, Vec<String>)>, Refusal> {
+    pub(crate) async fn check_indexes(&self) -> Result<Option<(usize, Vec<String>)>, Error> {
         let snapshot = self.db.snapshot();
         let indexes = self.catalogue_at(&snapshot).await?.indexes;
         if indexes.iter().any(|index| index.stage != Stage::Built) {
@@ -76,13 +78,13 @@ impl Replica {
         for partition in self.placement.all() {
             let all = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
             let rows = self.db.scan(keys_of(keyspace, partition, &[], &[]), all, &snapshot).await;
-            for (key, entry) in rows.map_err(|error| Refusal::of_read(&error))?.entries {
+            for (key, entry) in rows.map_err(|error| refusal::of_read(&error))?.entries {
                 for index in &indexes {
                     expected.extend(self.entries_of_row(index, partition, &key, &entry.value)?);
                 }
             }
             let entries = self.db.scan(keys_of(keyspace | ENTRIES, partition, &[], &[]), all, &snapshot).await;
-            let keys = entries.map_err(|error| Refusal::of_read(&error))?.entries.into_iter().map(|(key, _)| key);
+            let keys = entries.map_err(|error| refusal::of_read(&error))?.entries.into_iter().map(|(key, _)| key);
             let agenda = prefix(keyspace, partition, AGENDA);
             found.extend(keys.filter(|key| !key.starts_with(&agenda)));
         }

@@ -29,7 +29,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Replica, engine_key, keys_of, system_key};
 use crate::documents::{IndexDefinition, ValueFormat};
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
 
@@ -88,14 +89,11 @@ struct Catalogue {
 }
 
 impl Catalogue {
-    fn of(entry: Result<Option<Entry>, engine::Error>, key: Bytes) -> Result<Self, Refusal> {
-        let Some(entry) = entry.map_err(|error| Refusal::of_read(&error))? else {
+    fn of(entry: Result<Option<Entry>, engine::Error>, key: Bytes) -> Result<Self, Error> {
+        let Some(entry) = entry.map_err(|error| refusal::of_read(&error))? else {
             return Ok(Self { key, indexes: Vec::new(), at: Expected::Absent });
         };
-        let damaged = |error| Refusal {
-            is_damage: true,
-            ..Refusal::definite(format!("cannot read the stored index catalogue: {error}"))
-        };
+        let damaged = |error| refusal::corrupt(format!("cannot read the stored index catalogue: {error}"));
         let indexes = serde_json::from_slice(&entry.value).map_err(damaged)?;
         Ok(Self { key, indexes, at: Expected::At(entry.sequence) })
     }
@@ -128,12 +126,12 @@ pub(crate) fn catalogue_key(keyspace: u32) -> Bytes {
 }
 
 impl Replica {
-    async fn catalogue(&self) -> Result<Catalogue, Refusal> {
+    async fn catalogue(&self) -> Result<Catalogue, Error> {
         let key = catalogue_key(self.placement.keyspace());
         Catalogue::of(self.db.reader().get(&key).await, key)
     }
 
-    async fn catalogue_at(&self, snapshot: &Snapshot) -> Result<Catalogue, Refusal> {
+    async fn catalogue_at(&self, snapshot: &Snapshot) -> Result<Catalogue, Error> {
         let key = catalogue_key(self.placement.keyspace());
         Catalogue::of(self.db.get_at(&key, snapshot).await, key)
     }
@@ -145,7 +143,7 @@ impl Replica {
         key: &[u8],
         held: Option<&ReadRow>,
         new: Option<&ReadRow>,
-    ) -> Result<Batch, Refusal> {
+    ) -> Result<Batch, Error> {
         let batch = self.with_agenda(batch, key, held, new);
         if !self.model.has_indexes() {
             return Ok(batch);
@@ -160,7 +158,7 @@ impl Replica {
         key: &[u8],
         held: Option<&ReadRow>,
         new: Option<&ReadRow>,
-    ) -> Result<Batch, Refusal> {
+    ) -> Result<Batch, Error> {
         let Catalogue { key: catalogue, indexes, at } = self.catalogue().await?;
         linger(&self.world, "indexes change while a document is written").await;
         let mut batch = batch.require(catalogue, at);

@@ -14,9 +14,10 @@ use engine::{ScanLimits, Snapshot};
 
 use super::{AGENDA, Stage, prefix};
 use crate::documents::{Query, key_of};
-use crate::flow::Refusal;
+use crate::flow::refusal;
 use crate::message::{IndexRange, KeyRange, ScanRequest};
 use crate::order::Order;
+use crate::outcome::Error;
 use crate::replica::scan::{Merged, ReplicaPage};
 use crate::replica::{Replica, engine_key};
 use crate::versioning::ReadRow;
@@ -48,7 +49,7 @@ impl Replica {
         range: &IndexRange,
         request: &ScanRequest,
         reply_bytes_max: usize,
-    ) -> Result<ReplicaPage, Refusal> {
+    ) -> Result<ReplicaPage, Error> {
         let limit = request.limit as usize;
         let order = request.order;
         self.check_page(limit)?;
@@ -60,7 +61,7 @@ impl Replica {
         // Use the same snapshot: an index is incomplete before it is built and after it is dropped.
         let catalogue = self.catalogue_at(&snapshot).await?;
         let not_yet = || {
-            Refusal::definite(
+            refusal::unavailable(
                 "the index is still being built on this replica; try again later, or lower the consistency level",
             )
         };
@@ -105,7 +106,7 @@ impl Replica {
     }
 
     /// Adds the positions from one range of entries in one partition. No position is before its entry.
-    async fn search(&self, prefix: &Bytes, part: usize, search: &mut Search<'_>) -> Result<(), Refusal> {
+    async fn search(&self, prefix: &Bytes, part: usize, search: &mut Search<'_>) -> Result<(), Error> {
         let order = search.order;
         let mut resume = Bytes::new();
         loop {
@@ -140,13 +141,13 @@ impl Replica {
         }
     }
 
-    async fn add_position(&self, entry: Bytes, search: &mut Search<'_>) -> Result<(), Refusal> {
+    async fn add_position(&self, entry: Bytes, search: &mut Search<'_>) -> Result<(), Error> {
         let mut positions = vec![entry.clone()];
         if search.query.is_displaced(&entry) {
             let Some((key, row)) = self.row_of_entry(&entry, search.snapshot).await? else { return Ok(()) };
             search.examined_bytes += row.stored.len();
             if search.examined_bytes > EXAMINED_BYTES_MAX {
-                return Err(Refusal::definite(format!(
+                return Err(refusal::unavailable(format!(
                     "the range needs over {} MiB of documents sorted, whose indexed values are long and begin alike, \
                      or are very many; query single values, or index another field",
                     EXAMINED_BYTES_MAX >> 20
@@ -162,11 +163,11 @@ impl Replica {
     }
 
     /// The key and row that an entry or position refers to.
-    async fn row_of_entry(&self, entry: &Bytes, snapshot: &Snapshot) -> Result<Option<(Bytes, ReadRow)>, Refusal> {
-        let malformed = || Refusal { is_damage: true, ..Refusal::definite("corrupt index entry") };
+    async fn row_of_entry(&self, entry: &Bytes, snapshot: &Snapshot) -> Result<Option<(Bytes, ReadRow)>, Error> {
+        let malformed = || refusal::corrupt("corrupt index entry");
         let key = key_of(entry).ok_or_else(malformed)?;
         let row_key = engine_key(self.placement.keyspace(), self.placement.partition_of(&key), &key);
-        let row = self.db.get_at(&row_key, snapshot).await.map_err(|error| Refusal::of_read(&error))?;
+        let row = self.db.get_at(&row_key, snapshot).await.map_err(|error| refusal::of_read(&error))?;
         row.map(|row| Ok((key, self.decode(row.value)?))).transpose()
     }
 }

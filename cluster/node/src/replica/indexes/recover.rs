@@ -14,7 +14,8 @@ use engine::{Batch, Direction, Expected};
 
 use super::{ENTRIES, KeptIndex, Stage, prefix};
 use crate::documents::key_of;
-use crate::flow::Refusal;
+use crate::flow::refusal;
+use crate::outcome::Error;
 use crate::replica::{PREFIX_BYTES, Replica, engine_key, keys_of};
 use crate::ring::PartitionId;
 
@@ -47,13 +48,13 @@ impl Replica {
         &self,
         partition: PartitionId,
         range: &Range<Bytes>,
-    ) -> Result<Vec<Bytes>, Refusal> {
+    ) -> Result<Vec<Bytes>, Error> {
         let (keyspace, snapshot, mut derived) = (self.placement.keyspace(), self.db.snapshot(), Vec::new());
         let mut indexes = self.catalogue_at(&snapshot).await?.indexes;
         indexes.retain(|index| index.stage != Stage::Dropped);
         let rows = self.db.iterate(keys_of(keyspace, partition, &[], &[]), Direction::Forward, &snapshot);
-        let mut rows = rows.map_err(|error| Refusal::of_read(&error))?;
-        while let Some((key, row)) = rows.next().await.map_err(|error| Refusal::of_read(&error))? {
+        let mut rows = rows.map_err(|error| refusal::of_read(&error))?;
+        while let Some((key, row)) = rows.next().await.map_err(|error| refusal::of_read(&error))? {
             let row = self.decode(row.value)?;
             let due = self.agenda_entry(&key[PREFIX_BYTES..], Some(&row)).map(|key| Bytes::copy_from_slice(&key));
             derived.extend(due.filter(|key| range.contains(key)));
@@ -75,7 +76,7 @@ impl Replica {
     }
 
     /// Marks the indexes in which [`Self::entries_of_rows`] may miss entries of a partition.
-    pub(crate) async fn mark_unreadable_entries(&self, partition: PartitionId) -> Result<(), Refusal> {
+    pub(crate) async fn mark_unreadable_entries(&self, partition: PartitionId) -> Result<(), Error> {
         if !self.model.has_indexes() {
             return Ok(());
         }
@@ -91,7 +92,7 @@ impl Replica {
     }
 
     /// Deletes the stale entries of the marked partitions that are readable. Returns whether no mark is left.
-    pub(crate) async fn sweep_entries(&self) -> Result<bool, Refusal> {
+    pub(crate) async fn sweep_entries(&self) -> Result<bool, Error> {
         let catalogue = self.catalogue().await?;
         let mut indexes = catalogue.indexes.clone();
         for index in &mut indexes {
@@ -109,10 +110,10 @@ impl Replica {
         Ok(is_done)
     }
 
-    async fn sweep_partition(&self, index: &KeptIndex, partition: PartitionId) -> Result<(), Refusal> {
+    async fn sweep_partition(&self, index: &KeptIndex, partition: PartitionId) -> Result<(), Error> {
         let (from, until) = self.bounds(partition, index.id);
         let (prefix_bytes, range) = (from.len(), (Bound::Included(from), Bound::Excluded(until)));
-        let of_read = |error| Refusal::of_read(&error);
+        let of_read = |error| refusal::of_read(&error);
         let mut entries = self.db.iterate(range, Direction::Forward, &self.db.snapshot()).map_err(of_read)?;
         while let Some((entry_key, _)) = entries.next().await.map_err(of_read)? {
             let entry = entry_key.slice(prefix_bytes..);
@@ -128,7 +129,7 @@ impl Replica {
             if is_stale && self.db.get(&entry_key).await.map_err(of_read)?.is_some() {
                 probe("index: a stale entry is swept");
                 let batch = Batch::new().delete(entry_key).require(row_key, unchanged);
-                self.db.write(batch).await.map_err(|error| Refusal::of_write(&error))?;
+                self.db.write(batch).await.map_err(|error| refusal::of_write(&error))?;
                 tracing::debug!("deleted a stale entry of index {} in partition {partition}", index.id);
             }
         }

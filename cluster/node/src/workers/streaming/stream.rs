@@ -15,8 +15,8 @@ use stormglass_world::{Clock, Limit, World, probe};
 
 use super::{PAUSE, Round};
 use crate::coordinator::Coordinator;
-use crate::flow::Refusal;
 use crate::message::{ReplicaReply, ReplicaRequest};
+use crate::outcome::Error;
 use crate::replica::range_of;
 use crate::ring::PartitionId;
 use crate::rpc::together;
@@ -181,10 +181,10 @@ impl Stream<'_> {
             self.fetch(coordinator, partition, from.clone()).await?;
         let rows: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
         let closed = compared.map_or(0, |compared| compared.closed);
-        let local = |refusal: Refusal| {
+        let local = |refusal: Error| {
             probe("streaming: a page cannot be stored");
             replica.note(&refusal);
-            Setback::Local(refusal.reason)
+            Setback::Local(refusal.message)
         };
         let serves = self.round.plan().serves(id);
         let missing = match serves {

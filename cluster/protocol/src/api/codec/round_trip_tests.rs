@@ -56,7 +56,7 @@ fn example(kind: Kind) -> (Request, Reply) {
         Kind::Put => {
             let message = wire::ClientPut { key, value, level: 2, timeout_micros: 9, token, keyspace, context };
             let options = WriteOptions { schema_version: Some(0), expiry: Some(expiry), keeps_expiry: false };
-            pair(Put { message, options }, written)
+            pair(Put::new(message, options), written)
         }
         Kind::Delete => {
             pair(wire::ClientDelete { key, level: 2, timeout_micros: 9, token, keyspace, context }, written)

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use stormglass_model::outcome::Error;
-use stormglass_model::versioning::{Expires, Expiry, Stamp};
+use stormglass_model::versioning::{EncodedExpiry, Expires, Expiry, Stamp};
 
 use super::{RegisterReply, malformed};
 use crate::wire::{ClientPut, QueryCost, SiblingValues};
@@ -19,11 +19,25 @@ pub struct WriteOptions {
     pub keeps_expiry: bool,
 }
 
-/// Writes one key.
-#[derive(Debug)]
+/// Writes one key. Only a register request can keep an expiry.
+#[derive(Clone, PartialEq, prost::Message)]
 pub struct Put {
+    #[prost(message, required, tag = "1")]
     pub message: ClientPut,
-    pub options: WriteOptions,
+    #[prost(uint32, optional, tag = "2")]
+    schema_version: Option<u32>,
+    #[prost(message, optional, tag = "3")]
+    expiry: Option<EncodedExpiry>,
+}
+
+impl Put {
+    pub fn new(message: ClientPut, options: WriteOptions) -> Self {
+        Self { message, schema_version: options.schema_version, expiry: options.expiry.map(Into::into) }
+    }
+
+    pub fn options(&self) -> WriteOptions {
+        WriteOptions { schema_version: self.schema_version, expiry: self.expiry.map(Into::into), keeps_expiry: false }
+    }
 }
 
 /// The state of one key.

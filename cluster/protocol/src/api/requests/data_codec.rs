@@ -4,39 +4,15 @@
 use std::num::NonZeroU64;
 
 use bytes::Bytes;
-use stormglass_model::versioning::{EncodedExpiry, Stamp};
+use stormglass_model::versioning::Stamp;
 
 use super::payload::protobuf_payloads;
-use super::{ChangeReply, GetReply, Page, Payload, Put, RegisterReply, ScanReply, WriteOptions, WriteReply};
-use crate::wire::{self, ClientPut, SiblingValues, Version};
+use super::{ChangeReply, GetReply, Page, Payload, Put, RegisterReply, ScanReply, WriteReply};
+use crate::wire::{self, SiblingValues, Version};
 
 protobuf_payloads!(wire::ClientGet, wire::ClientDelete, Box<wire::ClientChange>, wire::ClientScan);
 protobuf_payloads!(Box<wire::ClientCells>, Box<wire::CellsPage>);
-protobuf_payloads!(EncodedPut, EncodedGetReply, EncodedWriteReply);
-
-/// Only a register request can keep an expiry.
-#[derive(Clone, PartialEq, prost::Message)]
-struct EncodedPut {
-    #[prost(message, required, tag = "1")]
-    message: ClientPut,
-    #[prost(uint32, optional, tag = "2")]
-    schema_version: Option<u32>,
-    #[prost(message, optional, tag = "3")]
-    expiry: Option<EncodedExpiry>,
-}
-
-impl Payload for Put {
-    fn into_bytes(self) -> Bytes {
-        let WriteOptions { schema_version, expiry, keeps_expiry: _ } = self.options;
-        EncodedPut { message: self.message, schema_version, expiry: expiry.map(Into::into) }.into_bytes()
-    }
-
-    fn from_bytes(bytes: Bytes) -> Option<Self> {
-        let EncodedPut { message, schema_version, expiry } = Payload::from_bytes(bytes)?;
-        let options = WriteOptions { schema_version, expiry: expiry.map(Into::into), keeps_expiry: false };
-        Some(Self { message, options })
-    }
-}
+protobuf_payloads!(Put, EncodedGetReply, EncodedWriteReply);
 
 #[derive(Clone, PartialEq, prost::Message)]
 struct EncodedGetReply {
