@@ -1,4 +1,4 @@
-//! Load on real nodes, for `bench` and the experiments: concurrent clients that each have one operation in flight.
+//! Load on real nodes, for `bench`, the experiments and `cargo group-peers`: concurrent clients that each have one operation in flight.
 //!
 //! ```text
 //!   Load::start ─▶ each client: while let Some(turn) = turns.next().await { ..; turns.end(turn, &result).await } ─▶ Tally
@@ -193,7 +193,7 @@ impl<T: Send + 'static> Load<T> {
     pub(crate) async fn join(&mut self) -> Result<Vec<T>, Failed> {
         let mut results = Vec::new();
         for client in self.clients.drain(..) {
-            results.push(client.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??);
+            results.push(client.await.expect("no client panics or is cancelled")?);
         }
         self.turns.plan.progress.finish_and_clear();
         Ok(results)

@@ -1,10 +1,11 @@
 //! Skewed popularity for generated load, as in YCSB: the key of rank r has the weight 1 / (r + 1)^0.99.
-//! `bench` and the experiments share it.
+//! `bench`, the experiments and `cargo peers` share it.
 
 use engine::world::Rng;
 
 const EXPONENT: f64 = 0.99;
 
+#[derive(Clone)]
 pub(crate) struct Zipf(rand_distr::Zipf<f64>);
 
 impl Zipf {

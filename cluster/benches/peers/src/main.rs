@@ -12,14 +12,27 @@
 
 #[path = "../../../../engine/benches/peers/src/chart.rs"]
 mod chart;
+mod error;
 mod loads;
 mod measure;
 #[cfg(feature = "mongodb")]
 mod mongo;
+mod output;
 mod report;
 mod servers;
 mod session;
 mod spike;
+
+// The launcher, the load and the table of `stormglass` itself. Depending on its packages would compile the whole database again.
+#[allow(dead_code, unreachable_pub, reason = "this program uses a part")]
+#[path = "../../../node/src/launcher.rs"]
+mod launcher;
+#[allow(dead_code, reason = "this program uses a part")]
+#[path = "../../../commands/src/load.rs"]
+mod load;
+#[allow(dead_code, reason = "this program uses a part")]
+#[path = "../../../commands/src/experiment/table.rs"]
+mod table;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -27,12 +40,12 @@ use std::time::Duration;
 
 use clap::Parser;
 
+use self::error::Failed;
 use self::loads::Load;
-use self::measure::{Pace, Work, fill, measure};
+use self::measure::{Work, fill, measure};
 use self::report::Row;
 use self::servers::{Programs, Servers};
-
-type Failure = Box<dyn std::error::Error + Send + Sync>;
+use self::table::Table;
 
 /// Measures Stormglass beside etcd and Valkey, and with `--features mongodb` beside MongoDB.
 #[derive(Debug, Parser)]
@@ -83,7 +96,7 @@ async fn main() -> ExitCode {
     }
 }
 
-async fn compare(arguments: &Arguments) -> Result<(), Failure> {
+async fn compare(arguments: &Arguments) -> Result<(), Failed> {
     if !arguments.spike.is_empty() {
         return spike::compare(arguments).await;
     }
@@ -97,13 +110,11 @@ async fn compare(arguments: &Arguments) -> Result<(), Failure> {
             running.push(servers);
         }
         running.extend(Servers::start_baseline(loads[0].systems()[0], &arguments.programs, &arguments.dir).await?);
-        if !arguments.json {
-            println!("{}", report::HEADER);
-        }
+        let table = Table::new(report::ABOUT, report::COLUMNS, arguments.json);
         for (load, clients) in loads.iter().flat_map(|load| arguments.clients.iter().map(|clients| (*load, *clients))) {
             let work = Work { load, clients, keys: arguments.keys, time: Duration::from_secs(arguments.seconds) };
             for row in compare_once(&running, work, arguments.rounds).await? {
-                println!("{}", if arguments.json { serde_json::to_string(&row)? } else { row.to_string() });
+                table.row(&row.cells());
                 rows.push(row);
             }
         }
@@ -112,26 +123,26 @@ async fn compare(arguments: &Arguments) -> Result<(), Failure> {
 }
 
 /// Measures the systems in turn at full speed, and then once at one arrival rate: half of the slowest one's throughput.
-async fn compare_once(running: &[Servers], work: Work, rounds: u64) -> Result<Vec<Row>, Failure> {
-    let named = |servers: &Servers, error: Failure| format!("{}: {error}", servers.version);
+async fn compare_once(running: &[Servers], work: Work, rounds: u64) -> Result<Vec<Row>, Failed> {
+    let named = |servers: &Servers, error: Failed| format!("{}: {error}", servers.version);
     for servers in running {
         fill(servers, work).await.map_err(|error| named(servers, error))?;
     }
     let mut measured = vec![Vec::new(); running.len()];
     for _ in 0..rounds {
         for (servers, rounds) in running.iter().zip(&mut measured) {
-            rounds.push(measure(servers, work, Pace::Closed).await.map_err(|error| named(servers, error))?);
+            rounds.push(measure(servers, work, None).await.map_err(|error| named(servers, error))?);
         }
     }
     for rounds in &mut measured {
         rounds.sort_by(|one, other| one.per_second.total_cmp(&other.per_second));
     }
     let medians: Vec<_> = measured.iter().map(|rounds| rounds[rounds.len() / 2]).collect();
-    let arrival_rate = (medians.iter().map(|median| median.per_second).fold(f64::INFINITY, f64::min) / 2.0).max(1.0);
+    let arrival_rate =
+        (medians.iter().map(|median| median.per_second).fold(f64::INFINITY, f64::min) / 2.0).max(1.0) as u64;
     let mut rows = Vec::new();
     for (index, servers) in running.iter().enumerate() {
-        let paced =
-            measure(servers, work, Pace::PerSecond(arrival_rate)).await.map_err(|error| named(servers, error))?;
+        let paced = measure(servers, work, Some(arrival_rate)).await.map_err(|error| named(servers, error))?;
         let (rounds, median) = (&measured[index], medians[index]);
         rows.push(Row {
             load: work.load.name(),

@@ -3,15 +3,15 @@
 //! Apart from addresses and durability, every system has its default settings.
 
 use std::fs::{self, File};
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Stdio;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use tokio::sync::OnceCell;
 
-use crate::Failure;
+use crate::error::Failed;
+use crate::launcher::{self, NodeProcess};
 use crate::loads::{Load, System};
 use crate::session::{Connections, LINEARIZABLE, Session, WITH_FEED};
 
@@ -63,12 +63,12 @@ pub(crate) struct Servers {
     connections: OnceCell<Connections>,
     program: PathBuf,
     folder: PathBuf,
-    processes: Vec<Child>,
+    processes: Vec<NodeProcess>,
     has_started: bool,
 }
 
 impl Servers {
-    pub(crate) async fn start(system: System, programs: &Programs, parent: &Path) -> Result<Self, Failure> {
+    pub(crate) async fn start(system: System, programs: &Programs, parent: &Path) -> Result<Self, Failed> {
         let program = match system {
             System::Cluster | System::Single => &programs.stormglass,
             System::Etcd => &programs.etcd,
@@ -84,7 +84,7 @@ impl Servers {
         system: System,
         programs: &Programs,
         parent: &Path,
-    ) -> Result<Option<Self>, Failure> {
+    ) -> Result<Option<Self>, Failed> {
         let Some(program) = &programs.baseline else { return Ok(None) };
         Self::start_program(system, ("baseline", program), programs, parent).await.map(Some)
     }
@@ -94,7 +94,7 @@ impl Servers {
         (name, program): (&'static str, &Path),
         programs: &Programs,
         parent: &Path,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, Failed> {
         let count = if matches!(system, System::Single | System::Valkey) { 1 } else { 3 };
         let version = output(program, &["--version"])?;
         let number =
@@ -102,7 +102,7 @@ impl Servers {
         let version = format!("{name} {}", number.unwrap_or_default());
         let folder = std::path::absolute(parent)?.join(format!("{name}-{system:?}-{}", std::process::id()));
         fs::create_dir_all(parent).and_then(|()| fs::create_dir(&folder))?;
-        let mut addresses = free_addresses(3 * count)?;
+        let mut addresses: Vec<String> = launcher::free_addresses(3 * count)?.iter().map(ToString::to_string).collect();
         let endpoints = addresses.split_off(2 * count);
         let (others, program, is_filled) = (addresses.split_off(count), program.to_path_buf(), AtomicBool::new(false));
         let mut servers = Self {
@@ -127,13 +127,13 @@ impl Servers {
         Ok(servers)
     }
 
-    fn spawn(&mut self, member: usize, programs: &Programs) -> Result<(), Failure> {
+    fn spawn(&mut self, member: usize, programs: &Programs) -> Result<(), Failed> {
         let (name, address, other) = (format!("n{}", member + 1), &self.addresses[member], &self.others[member]);
         let (data, port) = (self.folder.join(&name), address.rsplit(':').next().unwrap_or_default());
         fs::create_dir(&data)?;
-        let mut command = Command::new(&self.program);
+        let mut command = launcher::command(&self.program);
         if let Some(cpus) = &programs.server_cpus {
-            command = Command::new("taskset");
+            command = launcher::command(Path::new("taskset"));
             command.args(["--cpu-list", cpus]).arg(&self.program);
         }
         match self.system {
@@ -146,7 +146,7 @@ impl Servers {
                     &config,
                     format!("node: {name}\ndata: {name}\n{limit}nodes:\n{}", nodes.collect::<String>()),
                 )?;
-                command.args(["serve", "--http", other, "--config"]).arg(config);
+                command.args(["serve", "--end-with-input", "--http", other, "--config"]).arg(config);
                 // An earlier release has no such endpoint.
                 if output(&self.program, &["serve", "--help"])?.contains("--dynamodb") {
                     command.args(["--dynamodb", &self.endpoints[member]]);
@@ -172,12 +172,13 @@ impl Servers {
                 .arg(data),
         };
         let log = File::create(self.folder.join(format!("{name}.log")))?;
-        self.processes.push(command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn()?);
+        command.stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log);
+        self.processes.push(NodeProcess::spawn(&mut command)?);
         Ok(())
     }
 
     /// Waits until a write through every member succeeds.
-    async fn form(&self) -> Result<(), Failure> {
+    async fn form(&self) -> Result<(), Failed> {
         #[cfg(feature = "mongodb")]
         if self.system == System::Mongo {
             retry(async || crate::mongo::Mongo::initiate(&self.addresses).await).await?;
@@ -198,12 +199,12 @@ impl Servers {
         Ok(())
     }
 
-    pub(crate) async fn connections(&self) -> Result<&Connections, Failure> {
+    pub(crate) async fn connections(&self) -> Result<&Connections, Failed> {
         self.connections.get_or_try_init(|| Connections::open(self.system, &self.addresses)).await
     }
 
     /// The most memory that any of its processes has had.
-    pub(crate) fn resident_bytes_max(&self) -> Result<u64, Failure> {
+    pub(crate) fn resident_bytes_max(&self) -> Result<u64, Failed> {
         let mut most = 0;
         for process in &self.processes {
             let status = fs::read_to_string(format!("/proc/{}/status", process.id()))?;
@@ -214,7 +215,7 @@ impl Servers {
     }
 
     /// The user and system time of all its processes so far.
-    pub(crate) fn cpu_micros(&self) -> Result<u64, Failure> {
+    pub(crate) fn cpu_micros(&self) -> Result<u64, Failed> {
         let mut ticks = 0;
         for process in &self.processes {
             let stat = fs::read_to_string(format!("/proc/{}/stat", process.id()))?;
@@ -229,23 +230,15 @@ impl Servers {
 
 impl Drop for Servers {
     fn drop(&mut self) {
-        for process in &mut self.processes {
-            let _ = process.kill();
-            let _ = process.wait();
-        }
+        self.processes.clear();
         if self.has_started {
             let _ = fs::remove_dir_all(&self.folder);
         }
     }
 }
 
-fn free_addresses(count: usize) -> Result<Vec<String>, Failure> {
-    let listeners: Vec<TcpListener> = (0..count).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<_, _>>()?;
-    listeners.iter().map(|listener| Ok(listener.local_addr()?.to_string())).collect()
-}
-
-fn output(program: &Path, arguments: &[&str]) -> Result<String, Failure> {
-    let output = Command::new(program).args(arguments).output();
+fn output(program: &Path, arguments: &[&str]) -> Result<String, Failed> {
+    let output = launcher::command(program).args(arguments).output();
     let output = output.map_err(|error| format!("cannot run {}: {error}; see --help", program.display()))?;
     match output.status.success() {
         true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
@@ -253,7 +246,7 @@ fn output(program: &Path, arguments: &[&str]) -> Result<String, Failure> {
     }
 }
 
-async fn retry(attempt: impl AsyncFn() -> Result<(), Failure>) -> Result<(), Failure> {
+async fn retry(attempt: impl AsyncFn() -> Result<(), Failed>) -> Result<(), Failed> {
     let deadline = Instant::now() + START;
     loop {
         match attempt().await {

@@ -15,7 +15,7 @@ use stormglass_metadata::Answer;
 use stormglass_metadata::{Command, Request};
 use tokio::net::TcpStream;
 
-use crate::Failure;
+use crate::error::Failed;
 use crate::loads::{Load, System};
 #[cfg(feature = "mongodb")]
 use crate::mongo::Mongo;
@@ -39,7 +39,7 @@ pub(crate) enum Connections {
 }
 
 impl Connections {
-    pub(crate) async fn open(system: System, addresses: &[String]) -> Result<Self, Failure> {
+    pub(crate) async fn open(system: System, addresses: &[String]) -> Result<Self, Failed> {
         let first = addresses[0].as_str();
         Ok(match system {
             System::Cluster | System::Single => {
@@ -74,7 +74,7 @@ pub(crate) enum Session {
 }
 
 impl Session {
-    pub(crate) async fn open(servers: &Servers, load: Load, client: u64) -> Result<Self, Failure> {
+    pub(crate) async fn open(servers: &Servers, load: Load, client: u64) -> Result<Self, Failed> {
         let member = client as usize % servers.addresses.len();
         Ok(match (servers.connections().await?, load) {
             (Connections::Etcd(members), _) => Self::Etcd(Box::new(members[member].clone())),
@@ -96,7 +96,7 @@ impl Session {
         })
     }
 
-    pub(crate) async fn put(&mut self, key: &str, value: &str) -> Result<(), Failure> {
+    pub(crate) async fn put(&mut self, key: &str, value: &str) -> Result<(), Failed> {
         match self {
             Self::Keys(client, _) => drop(client.put(key, value).await?),
             Self::Settings(client) => {
@@ -122,7 +122,7 @@ impl Session {
     }
 
     /// Writes keys and values in the system's fastest way.
-    pub(crate) async fn put_all(&mut self, rows: Vec<(String, String)>) -> Result<(), Failure> {
+    pub(crate) async fn put_all(&mut self, rows: Vec<(String, String)>) -> Result<(), Failed> {
         match self {
             Self::Keys(client, _) => {
                 for written in
@@ -146,7 +146,7 @@ impl Session {
     }
 
     /// Writes two keys in one transaction.
-    pub(crate) async fn put_both(&mut self, keys: [&str; 2], value: &str) -> Result<(), Failure> {
+    pub(crate) async fn put_both(&mut self, keys: [&str; 2], value: &str) -> Result<(), Failed> {
         match self {
             Self::Keys(client, keyspace) => {
                 let items = keys.map(|key| Item::put(*keyspace, key.to_string(), value.to_string()));
@@ -163,7 +163,7 @@ impl Session {
     }
 
     /// Reads a key, which must have a value.
-    pub(crate) async fn get(&mut self, key: &str) -> Result<(), Failure> {
+    pub(crate) async fn get(&mut self, key: &str) -> Result<(), Failed> {
         let is_found = match self {
             Self::Keys(client, _) => client.get(key).await?.is_some(),
             Self::Settings(client) => {
@@ -181,7 +181,7 @@ impl Session {
     }
 }
 
-pub(crate) async fn connect_http(address: &str) -> Result<SendRequest<String>, Failure> {
+pub(crate) async fn connect_http(address: &str) -> Result<SendRequest<String>, Failed> {
     let stream = TcpStream::connect(address).await?;
     stream.set_nodelay(true)?;
     let (sender, connection) = http1::handshake(hyper_util::rt::TokioIo::new(stream)).await?;

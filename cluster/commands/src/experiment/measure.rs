@@ -14,7 +14,9 @@ use std::time::{Duration, Instant};
 use engine::ReadCost;
 use hdrhistogram::Histogram;
 use indicatif::{ProgressBar, ProgressStyle};
+use serde_json::json;
 
+use super::table::Cell;
 use crate::error::Failed;
 
 /// What the kernel counts of this process's writes.
@@ -130,6 +132,14 @@ pub(super) struct Spread {
 }
 
 impl Spread {
+    /// Minimum, mean and maximum; empty without samples.
+    pub(super) fn cell(&self) -> Cell {
+        let Some(least) = self.least else { return Cell::none() };
+        let mean = self.mean();
+        let most = self.most;
+        Cell::new(format!("{least} {mean:.2} {most:3}"), json!({ "min": least, "mean": mean, "max": most }))
+    }
+
     pub(super) fn add(&mut self, value: u64) {
         self.least = Some(self.least.map_or(value, |least| least.min(value)));
         self.most = self.most.max(value);

@@ -205,8 +205,8 @@ fn show(
         Cell::mib(resident.most),
         Cell::mib(database.statistics().table_bytes()),
         Cell::count(rate as u64),
-        Cell::spread(&touched.tables),
-        Cell::spread(&touched.blocks),
+        touched.tables.cell(),
+        touched.blocks.cell(),
     ]);
     Ok(())
 }

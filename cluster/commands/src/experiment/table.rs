@@ -1,4 +1,5 @@
-//! Experiment output: a table printed row by row and a one-sentence conclusion, or one JSON object for each.
+//! The output of the experiments and of `cargo group-peers`: a table printed row by row and a one-sentence conclusion, or one JSON
+//! object for each.
 //!
 //! ```text
 //!                    disk
@@ -11,7 +12,6 @@ use std::process::ExitCode;
 
 use serde_json::{Map, Value, json};
 
-use super::measure::Spread;
 use crate::output::{print, wrapped};
 
 /// One table cell, as text and as JSON.
@@ -21,6 +21,10 @@ pub(super) struct Cell {
 }
 
 impl Cell {
+    pub(super) fn new(text: String, value: Value) -> Self {
+        Self { text, value }
+    }
+
     pub(super) fn text(text: impl Into<String>) -> Self {
         let text = text.into();
         Self { value: Value::from(text.clone()), text }
@@ -44,14 +48,6 @@ impl Cell {
         Self { text: format!("{:.1}", bytes as f64 / (1 << 20) as f64), value: bytes.into() }
     }
 
-    /// Minimum, mean and maximum; empty without samples.
-    pub(super) fn spread(spread: &Spread) -> Self {
-        let Some(least) = spread.least else { return Self { text: "-".to_string(), value: Value::Null } };
-        let mean = spread.mean();
-        let most = spread.most;
-        Self { text: format!("{least} {mean:.2} {most:3}"), value: json!({ "min": least, "mean": mean, "max": most }) }
-    }
-
     /// An empty cell.
     pub(super) fn none() -> Self {
         Self { text: "-".to_string(), value: Value::Null }
@@ -63,7 +59,7 @@ impl Cell {
     }
 }
 
-/// A column: its JSON name, its heading (`/` separates lines) and its width.
+/// A column: its JSON name, its heading (`/` separates lines) and its width. One of width 0 appears only in JSON.
 pub(super) type Column = (&'static str, &'static str, usize);
 
 /// Rows that appear one by one.
@@ -120,7 +116,8 @@ impl<'a> Table<'a> {
 /// Left-aligns the first column and right-aligns the others.
 fn aligned<'t>(columns: &[Column], texts: impl Iterator<Item = &'t str>) -> String {
     let mut line = String::new();
-    for (place, ((.., width), text)) in columns.iter().zip(texts).enumerate() {
+    let shown = columns.iter().zip(texts).filter(|((.., width), _)| *width > 0);
+    for (place, ((.., width), text)) in shown.enumerate() {
         line.push_str(&if place == 0 { format!("{text:width$}") } else { format!(" {text:>width$}") });
     }
     line.trim_end().to_string()

@@ -54,6 +54,7 @@ mod rounds;
 mod settings;
 mod table;
 mod workloads;
+#[path = "../../../../cluster/commands/src/zipf.rs"]
 mod zipf;
 
 use std::process::ExitCode;

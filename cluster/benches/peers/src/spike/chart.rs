@@ -6,7 +6,7 @@ use std::path::Path;
 use plotters::prelude::*;
 
 use super::{AFTER, Run, Second};
-use crate::Failure;
+use crate::error::Failed;
 
 type Count = fn(&Second) -> u64;
 
@@ -17,7 +17,7 @@ const LINES: [(&str, RGBColor, Count); 4] = [
     ("served", RGBColor(0, 114, 178), |second| second.served),
 ];
 
-pub(super) fn draw(runs: &[Run], file: &Path) -> Result<(), Failure> {
+pub(super) fn draw(runs: &[Run], file: &Path) -> Result<(), Failed> {
     let rows = runs.len().div_ceil(2);
     let area = SVGBackend::new(file, (880, 260 * rows as u32)).into_drawing_area();
     area.fill(&WHITE)?;

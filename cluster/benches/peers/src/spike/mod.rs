@@ -7,29 +7,46 @@
 mod chart;
 mod sender;
 
-use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
+use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 pub(crate) use self::sender::Traffic;
 use self::sender::{Outcome, Sender};
+use crate::Arguments;
+use crate::error::Failed;
+use crate::load::{Load, Plan, Tally};
 use crate::servers::Servers;
-use crate::{Arguments, Failure};
+use crate::table::{Cell, Column, Table};
 
 /// Seconds of the run.
 const BEFORE: Range<usize> = 1..5;
 const SPIKE: Range<usize> = 5..15;
 const AFTER: Range<usize> = 20..25;
 
-const HEADER: &str = "traffic       peak/s  goodput  unknown  unsent  after  p99 ms: before after  MiB";
+const ABOUT: &str = "Ten seconds at three times the peak throughput, and the time before and after.";
+
+const COLUMNS: &[Column] = &[
+    ("traffic", "traffic", 12),
+    ("version", "", 0),
+    ("peak_per_second", "peak per/second", 8),
+    ("goodput_percent", "goodput", 7),
+    ("unknown_percent", "unknown", 7),
+    ("unsent_percent", "unsent", 6),
+    ("served_after_percent", "served/after", 6),
+    ("p99_before_millis", "p99 ms/before", 6),
+    ("p99_after_millis", "p99 ms/after", 6),
+    ("resident_bytes_max", "MiB", 7),
+    ("seconds", "", 0),
+];
 
 /// What arrived, and what ended, in one second.
-#[derive(Debug, Clone, Default, Serialize)]
+#[derive(Default, Serialize)]
 struct Second {
     offered: u64,
     served: u64,
@@ -37,10 +54,9 @@ struct Second {
     unknown: u64,
     unsent: u64,
     #[serde(skip)]
-    latencies: Vec<Duration>,
+    latencies: Tally,
 }
 
-#[derive(Debug, Serialize)]
 struct Run {
     traffic: &'static str,
     version: String,
@@ -55,39 +71,35 @@ impl Run {
         self.seconds[during.clone()].iter().map(count).sum::<u64>() as f64 / during.len() as f64
     }
 
-    fn p99_millis(&self, during: Range<usize>) -> u128 {
-        let mut latencies: Vec<_> = self.seconds[during].iter().flat_map(|second| &second.latencies).collect();
-        latencies.sort_unstable();
-        latencies.get(latencies.len() * 99 / 100).map_or(0, |latency| latency.as_millis())
+    fn p99_millis(&self, during: Range<usize>) -> f64 {
+        let mut all = Tally::default();
+        for second in &self.seconds[during] {
+            all.latency_micros += &second.latencies.latency_micros;
+        }
+        all.millis(0.99)
     }
-}
 
-impl fmt::Display for Run {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { traffic, peak_per_second, .. } = self;
-        let goodput = 100.0 * self.mean(SPIKE, |second| second.served) / peak_per_second;
+    fn cells(&self) -> [Cell; COLUMNS.len()] {
         let sent = self.mean(SPIKE, |second| second.served + second.refused + second.unknown);
-        let unknown = 100.0 * self.mean(SPIKE, |second| second.unknown) / sent;
-        let unsent = 100.0 * self.mean(SPIKE, |second| second.unsent) / self.mean(SPIKE, |second| second.offered);
-        let after = 100.0 * self.mean(AFTER, |second| second.served) / self.mean(AFTER, |second| second.offered);
-        write!(
-            formatter,
-            "{traffic:<13}{peak_per_second:>7.0}{goodput:>8.0}%{unknown:>8.2}%{unsent:>7.0}%{after:>6.0}%"
-        )?;
-        write!(
-            formatter,
-            "{:>16}{:>6}{:>5}",
-            self.p99_millis(BEFORE),
-            self.p99_millis(AFTER),
-            self.resident_bytes_max >> 20
-        )
+        let offered = |during| self.mean(during, |second| second.offered);
+        [
+            Cell::text(self.traffic),
+            Cell::text(&self.version),
+            Cell::count(self.peak_per_second as u64),
+            Cell::percent(self.mean(SPIKE, |second| second.served) / self.peak_per_second, 0),
+            Cell::percent(self.mean(SPIKE, |second| second.unknown) / sent, 2),
+            Cell::percent(self.mean(SPIKE, |second| second.unsent) / offered(SPIKE), 0),
+            Cell::percent(self.mean(AFTER, |second| second.served) / offered(AFTER), 0),
+            Cell::number(self.p99_millis(BEFORE), 0),
+            Cell::number(self.p99_millis(AFTER), 0),
+            Cell::mib(self.resident_bytes_max),
+            Cell::new(String::new(), json!(self.seconds)),
+        ]
     }
 }
 
-pub(crate) async fn compare(arguments: &Arguments) -> Result<(), Failure> {
-    if !arguments.json {
-        println!("{HEADER}");
-    }
+pub(crate) async fn compare(arguments: &Arguments) -> Result<(), Failed> {
+    let table = Table::new(ABOUT, COLUMNS, arguments.json);
     let mut runs = Vec::new();
     for traffic in &arguments.spike {
         let servers = Servers::start(traffic.system(), &arguments.programs, &arguments.dir).await?;
@@ -110,27 +122,26 @@ pub(crate) async fn compare(arguments: &Arguments) -> Result<(), Failure> {
             resident_bytes_max,
             seconds,
         };
-        println!("{}", if arguments.json { serde_json::to_string(&run)? } else { run.to_string() });
+        table.row(&run.cells());
         runs.push(run);
     }
     arguments.chart.as_ref().map_or(Ok(()), |file| chart::draw(&runs, file))
 }
 
 /// Successes per second of clients that each wait for their reply.
-async fn throughput(sender: &Arc<Sender>, clients: u64, time: Duration) -> Result<f64, Failure> {
+async fn throughput(sender: &Arc<Sender>, clients: u64, time: Duration) -> Result<f64, Failed> {
     let began = Instant::now();
-    let mut running = JoinSet::new();
-    for _ in 0..clients {
+    let mut running = Load::start(Plan { time: Some(time), ..Plan::default() }, 0..clients, |_, turns| {
         let sender = sender.clone();
-        running.spawn(async move {
+        async move {
             let mut served = 0;
-            while began.elapsed() < time {
+            while turns.next().await.is_some() {
                 served += u64::from(sender.put().await? == Outcome::Served);
             }
-            Ok::<u64, Failure>(served)
-        });
-    }
-    let served = running.join_all().await.into_iter().sum::<Result<u64, _>>()?;
+            Ok(served)
+        }
+    });
+    let served: u64 = running.join().await?.iter().sum();
     Ok(served as f64 / began.elapsed().as_secs_f64())
 }
 
@@ -140,9 +151,9 @@ fn due(elapsed: Duration) -> f64 {
     0.5 * seconds + 2.5 * (seconds - SPIKE.start as f64).clamp(0.0, SPIKE.len() as f64)
 }
 
-async fn offer(sender: &Arc<Sender>, peak_per_second: f64) -> Result<Vec<Second>, Failure> {
+async fn offer(sender: &Arc<Sender>, peak_per_second: f64) -> Result<Vec<Second>, Failed> {
     let began = Instant::now();
-    let mut seconds = vec![Second::default(); AFTER.end];
+    let mut seconds: Vec<Second> = (0..AFTER.end).map(|_| Second::default()).collect();
     let mut running = JoinSet::new();
     let mut offered = 0;
     while let Some(second) = seconds.get_mut(began.elapsed().as_secs() as usize) {
@@ -156,7 +167,7 @@ async fn offer(sender: &Arc<Sender>, peak_per_second: f64) -> Result<Vec<Second>
         }
         while let Some(ended) = running.try_join_next() {
             let (outcome, latency) = ended?;
-            second.latencies.push(latency);
+            second.latencies.add(latency, None);
             match outcome? {
                 Outcome::Served => second.served += 1,
                 Outcome::Refused => second.refused += 1,

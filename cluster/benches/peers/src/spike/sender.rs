@@ -10,7 +10,7 @@ use hyper::client::conn::http1::SendRequest;
 use serde_json::json;
 use stormglass_client::Client;
 
-use crate::Failure;
+use crate::error::Failed;
 use crate::loads::System;
 use crate::measure::value;
 use crate::servers::Servers;
@@ -70,7 +70,7 @@ enum Target {
 }
 
 impl Sender {
-    pub(super) async fn open(servers: &Servers, traffic: Traffic) -> Result<Self, Failure> {
+    pub(super) async fn open(servers: &Servers, traffic: Traffic) -> Result<Self, Failed> {
         let target = match traffic {
             Traffic::Quorum | Traffic::Linearizable => {
                 let client = Client::builder().timeout(TIMEOUT).connect(servers.addresses[0].as_str()).await?;
@@ -106,7 +106,7 @@ impl Sender {
         self.sent.load(Relaxed) >= KEYS
     }
 
-    pub(super) async fn put(&self) -> Result<Outcome, Failure> {
+    pub(super) async fn put(&self) -> Result<Outcome, Failed> {
         let number = self.sent.fetch_add(1, Relaxed);
         let key = format!("key{:08}", number % KEYS);
         let value = value(number);
@@ -149,7 +149,7 @@ impl Endpoint {
         Self { address: address.to_string(), idle: Mutex::new((0..CONNECTIONS_PER_NODE).map(|_| None).collect()) }
     }
 
-    async fn call(&self, operation: &str, body: String) -> Result<Outcome, Failure> {
+    async fn call(&self, operation: &str, body: String) -> Result<Outcome, Failed> {
         let idle = || self.idle.lock().expect("no holder panics");
         let taken = idle().pop();
         let mut connection = match taken {

@@ -10,6 +10,8 @@
 //! D reads by recency: rank 0 is the key inserted last, then the one before, and after those inserted the loaded ones,
 //! the last loaded first.
 
+use engine::world::Rng;
+
 use std::sync::atomic::Ordering;
 
 use super::Mix;
@@ -24,18 +26,20 @@ const SCAN_ENTRIES_MAX: u64 = 100;
 pub(super) struct Ycsb<'a> {
     course: &'a Course<'a>,
     random: Random,
+    ranks: Rng,
     mix: Mix,
     is_alone: bool,
     value: Vec<u8>,
 }
 
 impl<'a> Ycsb<'a> {
-    pub(super) fn new(course: &'a Course<'a>, random: Random, mix: Mix, is_alone: bool) -> Self {
-        Self { course, random, mix, is_alone, value: Vec::new() }
+    pub(super) fn new(course: &'a Course<'a>, mut random: Random, mix: Mix, is_alone: bool) -> Self {
+        let ranks = Rng::from_seed(random.next());
+        Self { course, random, ranks, mix, is_alone, value: Vec::new() }
     }
 
     fn rank(&mut self) -> u64 {
-        self.course.zipf.as_ref().expect("a mixed workload has a key distribution").rank(&mut self.random)
+        self.course.zipf.as_ref().expect("a mixed workload has a key distribution").rank(&mut self.ranks)
     }
 
     fn popular(&mut self) -> u64 {
