@@ -210,7 +210,7 @@ impl TcpNetwork {
         let listener = TcpListener::bind(listen).await?;
         let address = listener.local_addr()?;
         let network = Self::new(Peer::Node(identity), peers, settings, guard, Some(address));
-        network.end.spawn(accept(listener, Arc::clone(&network.end.shared)));
+        network.end.accept(listener);
         Ok(network)
     }
 
@@ -313,6 +313,12 @@ impl End {
             while tasks.try_join_next().is_some() {}
             tasks.spawn_on(task, &self.runtime);
         }
+    }
+
+    /// Not inlined into the caller's `async fn`, or every connection would be compiled in the program, without optimisation.
+    #[inline(never)]
+    fn accept(&self, listener: TcpListener) {
+        self.spawn(accept(listener, Arc::clone(&self.shared)));
     }
 
     /// Spawns a link's task unless it is already running. `greeted` is an established connection to use first.
