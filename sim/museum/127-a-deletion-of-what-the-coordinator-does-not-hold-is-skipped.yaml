@@ -9,11 +9,11 @@ campaign: storm fuzz
 edits:
   - item: Coordinator::begin_write
     replace: |-
-      let row = Row { stamp, value: value.clone() }.encode_expiring(*expires);
+      let row = Row { stamp, value: value.clone() }.encode_expiring(options.expiry.and_then(Expiry::time));
     with: |-
       let is_skipped = value.is_none() && replicas.contains(&self.node) && self.known_version(key, &replicas).await.is_none();
       let timeout = if is_skipped { Duration::MAX } else { timeout };
-      let row = Row { stamp, value: value.clone() }.encode_expiring(*expires);
+      let row = Row { stamp, value: value.clone() }.encode_expiring(options.expiry.and_then(Expiry::time));
   - item: Coordinator::store
     replace: |-
       let mut report = ConsistencyReport::new

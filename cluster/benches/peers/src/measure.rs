@@ -1,6 +1,6 @@
 //! One measurement of one system.
 //!
-//! At a fixed rate, a request that must wait for its client's previous one is timed from when it was due, so a stall is not hidden.
+//! At a fixed rate, a request that must wait for a free client is timed from when it was due, so a stall is not hidden.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
