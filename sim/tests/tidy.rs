@@ -240,7 +240,7 @@ fn a_longer_cycle_is_reported_once_with_every_location() {
 fn a_nested_package_that_depends_on_a_higher_one_is_found() {
     let manifest = "[dependencies]\nclap.workspace = true\nstormglass-commands.workspace = true\nstormglass-server.workspace = true\n";
     assert_eq!(lines(layers::manifest("cluster/node/Cargo.toml", manifest)), [2, 3, 4]);
-    assert_eq!(lines(layers::manifest("cluster/server/Cargo.toml", manifest)), [2, 3]);
+    assert_eq!(lines(layers::manifest("cluster/server/Cargo.toml", manifest)), [3]);
     assert_eq!(lines(layers::manifest("cluster/commands/Cargo.toml", manifest)), NO_LINES);
     assert_eq!(lines(layers::crates(&Source::new("cluster/server/src/a.rs", "use stormglass_commands::main;\n"))), [1]);
 }

@@ -6,7 +6,7 @@
 //! ```text
 //!   command_line                                           the top-level commands and their help
 //!   bench, demo, experiment                                generate load
-//!   load, zipf                                             their concurrent clients, and skewed keys
+//!   load                                                   their concurrent clients
 //!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
 //!   security, manuals                                      certificates and principals; generated files
 //!   bulk                                                   batches, import and export
@@ -45,7 +45,6 @@ mod security;
 mod serve;
 mod storage;
 mod values;
-mod zipf;
 
 use std::process::ExitCode;
 

@@ -4,14 +4,14 @@
 use stormglass_node::documents::DocumentError;
 use stormglass_node::outcome::{self, ErrorCode};
 
-/// A failure to reach or query a member, or an invalid document. It displays without its code.
+/// A failure to reach or query a member, or invalid input. It displays without its code.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The address or node name is invalid.
+    /// An address, a node name, an option or a file is invalid.
     #[error("{0}")]
     Invalid(String),
-    /// The expected node does not respond, or its reply cannot be used.
+    /// The expected node does not respond, its reply cannot be used, or a file cannot be read.
     #[error("{0}")]
     Unavailable(String),
     /// The request was refused before anything was changed.

@@ -12,7 +12,11 @@
 //!   local         the databases of the local mode: nodes without a network
 //!   parse         parameters shared with the command line
 //!   render        JSON shared with the command line
+//!   formats       the rows of `import` and `export`
+//!   workload      the operations and values of `bench`
 //! ```
+//!
+//! A release build does not optimise the command line, so its loops over rows and operations are here too.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "the HTTP server uses real sockets and timers")]
 
@@ -20,6 +24,7 @@ pub mod admin;
 pub mod archive;
 pub mod diagnostics;
 mod error;
+pub mod formats;
 pub mod http;
 pub mod local;
 pub mod members;
@@ -28,5 +33,6 @@ pub mod parse;
 pub mod render;
 pub mod security;
 pub mod tls;
+pub mod workload;
 
 pub use error::Error;

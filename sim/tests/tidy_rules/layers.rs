@@ -61,7 +61,7 @@ fn is_forbidden(package: &str, name: &str) -> bool {
             "madsim" => !package.starts_with("sim"),
             "clap" => {
                 package.starts_with("cluster")
-                    && (layer("cluster/model")..layer("cluster/commands")).contains(&layer(package))
+                    && (layer("cluster/model")..layer("cluster/server")).contains(&layer(package))
             }
             _ => false,
         };

@@ -7,8 +7,8 @@ use std::time::Duration;
 use clap::Args;
 use stormglass_node::config::{parse_count, parse_duration};
 use stormglass_node::coordinator::Level;
+use stormglass_server::workload::Workload;
 
-use super::Workload;
 use crate::arguments::engine::{EngineArguments, parse_bytes};
 
 #[derive(Debug, Args)]

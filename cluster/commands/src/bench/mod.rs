@@ -3,11 +3,10 @@
 //!
 //! ```text
 //!   --acked FILE     sent<TAB>key<TAB>value      noted before each write is sent
-//!                    acked<TAB>key<TAB>value     noted when it was acknowledged       (on a directory: see `ack_log`)
+//!                    acked<TAB>key<TAB>value     noted when it was acknowledged       (on a directory: see `workload::Notes`)
 //!   --verify FILE    every acked key has its value; no key is there that was never sent
 //! ```
 
-mod ack_log;
 pub(crate) mod arguments;
 mod embedded;
 mod ledger;
@@ -16,8 +15,6 @@ mod recorder;
 mod report;
 mod store;
 mod verify;
-mod workload;
-pub(crate) use workload::Workload;
 
 use std::io::IsTerminal;
 use std::process::ExitCode;
@@ -32,6 +29,7 @@ use serde_json::json;
 use store::Store;
 use stormglass_node::client::requester::{Pool, Requester, Routing};
 use stormglass_node::world::{ClusterWorld, Network, NodeId};
+use stormglass_server::workload::pad_with_letters;
 
 use self::arguments::Bench;
 use crate::arguments::usual_node;
@@ -199,12 +197,10 @@ async fn run_client(
     Ok(())
 }
 
-/// A unique value, padded to the requested length with random letters, which the engine's LZ4 cannot compress.
+/// A unique value, padded to the requested length.
 fn value(plan: &BenchPlan, number: u64, random: &mut Rng) -> String {
     let mut value = format!("v{}-{number}-", plan.run);
-    let missing = plan.value_bytes.saturating_sub(value.len());
-    let words = std::iter::repeat_with(|| random.next_u64());
-    value.extend(words.flat_map(u64::to_le_bytes).take(missing).map(|byte| char::from(b'A' + byte % 26)));
+    pad_with_letters(&mut value, plan.value_bytes, random);
     value
 }
 

@@ -14,9 +14,8 @@ use std::time::Duration;
 use engine::Statistics;
 use engine::quantity::format_bytes;
 use serde_json::{Value, json};
+use stormglass_server::workload::{Tally, Workload};
 
-use super::embedded::Tally;
-use super::workload::Workload;
 use crate::output::{print, ratio};
 
 /// Smaller byte counts are too noisy to compare.

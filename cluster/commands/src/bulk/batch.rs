@@ -16,9 +16,10 @@ use stormglass_node::cells::Address;
 use stormglass_node::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_server::admin::{Admin, Description};
+use stormglass_server::formats::{InputArguments, Model, Reader};
 use stormglass_server::render::{add_bytes, batch_entry_text, batch_write_json, object_of_key};
 
-use super::format::{InputArguments, Model, Reader, open_input};
+use super::input::open_input;
 use super::keyspace::{KeyspaceArguments, WriteArguments};
 use super::progress::notice;
 use crate::arguments::Once;

@@ -20,9 +20,9 @@ use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use stormglass_node::outcome::ErrorCode;
+use stormglass_server::formats::{Encoder, Format, extensions};
 
 use super::checkpoint::{Checkpoint, file_failed, with_suffix};
-use super::format::{Encoder, Format, extensions};
 use super::keyspace::{KeyspaceArguments, KeyspaceIdentity};
 use super::nodes::{Connection, NodeArguments, Nodes};
 use super::pages::Pages;

@@ -7,9 +7,9 @@ use stormglass_client::Expiry;
 use stormglass_client::calls::WriteBatch;
 use stormglass_node::metadata::{self, Conflict, Kind};
 use stormglass_node::outcome::{ErrorCode, Level};
+use stormglass_server::formats::Model;
 use stormglass_server::members::status_of;
 
-use super::format::Model;
 use crate::arguments::Asked;
 use crate::connection::{connect, document, wait_for};
 use crate::error::{Failed, query_failed};

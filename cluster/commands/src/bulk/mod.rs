@@ -5,13 +5,13 @@
 //!   export   nodes ─▶ pages of a scan ─▶ format ─▶ file                                         checkpoint: next key, bytes written
 //! ```
 //!
-//! `format` needs no node. `keyspace.rs` finds out what a keyspace holds, and `nodes.rs` chooses nodes and paces retries.
+//! The formats are in `stormglass_server::formats`. `keyspace.rs` finds out what a keyspace holds, and `nodes.rs` chooses nodes and paces retries.
 
 pub(crate) mod batch;
 mod checkpoint;
 pub(crate) mod export;
-mod format;
 pub(crate) mod import;
+mod input;
 mod keyspace;
 mod nodes;
 mod pages;

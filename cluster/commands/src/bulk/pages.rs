@@ -5,8 +5,8 @@ use bytes::Bytes;
 use stormglass_client::{BatchPut, Expiry, Row};
 use stormglass_node::cells::{Resume, Rows, Selection};
 use stormglass_node::outcome::Error;
+use stormglass_server::formats::Model;
 
-use super::format::Model;
 use super::nodes::{Backoff, Connection};
 use crate::error::{Failed, not_read};
 

@@ -16,12 +16,12 @@ use clap::Args;
 use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 use engine::world::Rng;
 use engine::{Compression, Durability, Options, Statistics};
+use stormglass_server::workload::Zipf;
 
 use super::measure::{Written, between, progress, ratio};
 use super::table::{Cell, Column, Table};
 use super::{Common, Database, Workplace, data, open, parse_bytes, remove};
 use crate::error::Failed;
-use crate::zipf::Zipf;
 
 #[derive(Debug, Args)]
 #[command(

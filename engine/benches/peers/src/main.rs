@@ -54,7 +54,8 @@ mod rounds;
 mod settings;
 mod table;
 mod workloads;
-#[path = "../../../../cluster/commands/src/zipf.rs"]
+#[allow(unreachable_pub, reason = "a file of a library")]
+#[path = "../../../../cluster/server/src/workload/zipf.rs"]
 mod zipf;
 
 use std::process::ExitCode;

@@ -13,12 +13,13 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stormglass_node::client::BatchPut;
 use stormglass_node::outcome::ErrorCode;
+use stormglass_server::formats::{BadRow, InputArguments, Model, Reader, Row};
 use tokio::sync::{mpsc, oneshot};
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128};
 
 use super::State;
 use super::lane::Item;
-use crate::bulk::format::{BadRow, InputArguments, Model, Reader, Row, open_input};
+use crate::bulk::input::open_input;
 use crate::error::Failed;
 
 /// A chunk ends when its keys and values reach this size.
@@ -92,7 +93,7 @@ impl Chunks {
             };
             let reader = Reader::new((input, &source.path), &arguments, model, started_micros);
             let result = reader.and_then(|reader| cut(reader, model, (position, verdict), items, send));
-            drop(sender.blocking_send(result.map(|()| None)));
+            drop(sender.blocking_send(result.map(|()| None).map_err(Failed::from)));
         };
         let spawned = std::thread::Builder::new().name("import".to_string()).spawn(read);
         spawned.map_err(|error| Failed::environment(format!("cannot start a thread: {error}")))?;
@@ -113,7 +114,7 @@ fn cut(
     (resumed, verdict): (Position, oneshot::Sender<bool>),
     items: usize,
     send: impl Fn(Chunk) -> bool,
-) -> Result<(), Failed> {
+) -> Result<(), stormglass_server::Error> {
     let mut position = Position::default();
     let mut repeats = Repeats::default();
     let mut repeat = |put: &BatchPut| if model == Model::Siblings { repeats.count(put) } else { 0 };

@@ -14,10 +14,10 @@ use bytes::Bytes;
 use stormglass_client::{BatchPut, Written};
 use stormglass_node::limits::MAX_BATCH_BYTES;
 use stormglass_node::outcome::{Error, ErrorCode};
+use stormglass_server::formats::{BadRow, Model};
 use tokio::sync::mpsc;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::bulk::format::{BadRow, Model};
 use crate::bulk::keyspace::WriteArguments;
 use crate::bulk::nodes::{Backoff, Connection, Nodes};
 use crate::error::Failed;

@@ -22,11 +22,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use stormglass_node::limits::MAX_BATCH_ITEMS;
 use stormglass_node::outcome::ErrorCode;
+use stormglass_server::formats::{InputArguments, Model};
 
 use self::chunks::{Chunk, Chunks, Position, Source};
 use self::lane::{Lanes, Remark, Submitted};
 use super::checkpoint::{Checkpoint, with_suffix};
-use super::format::{InputArguments, Model};
 use super::keyspace::{KeyspaceArguments, KeyspaceIdentity, WriteArguments};
 use super::nodes::{NodeArguments, Nodes};
 use super::progress::{Progress, interruptible, notice};

@@ -8,7 +8,7 @@ use std::io::{BufRead, Read};
 use super::record::{Record, Strings};
 use super::text::{Text, utf8};
 use super::{BadRow, Located, ROW_BYTES_MAX, Records, malformed, quoted, too_long, unreadable};
-use crate::error::Failed;
+use crate::Error;
 
 pub(super) struct JsonLines {
     text: Text,
@@ -21,7 +21,7 @@ impl JsonLines {
 }
 
 impl Records for JsonLines {
-    fn next(&mut self) -> Result<Option<Located>, Failed> {
+    fn next(&mut self) -> Result<Option<Located>, Error> {
         loop {
             let line = self.text.line();
             let mut row = Vec::new();
@@ -62,7 +62,7 @@ impl JsonValues {
     }
 
     /// Moves from the start of an outer object to the `[` of its rows.
-    fn enter(&mut self) -> Result<(), Failed> {
+    fn enter(&mut self) -> Result<(), Error> {
         for wanted in self.within.clone() {
             let missing =
                 |line| malformed(line, &format!("--rows: found no member {} that leads to an array", quoted(&wanted)));
@@ -90,7 +90,7 @@ impl JsonValues {
     }
 
     /// Skips white space, and returns the byte after it without consuming it.
-    fn next_token(&mut self) -> Result<Option<u8>, Failed> {
+    fn next_token(&mut self) -> Result<Option<u8>, Error> {
         loop {
             match self.text.fill_buf().map_err(unreadable)?.first() {
                 Some(byte) if byte.is_ascii_whitespace() => self.text.consume(1),
@@ -99,7 +99,7 @@ impl JsonValues {
         }
     }
 
-    fn value(&mut self) -> Result<Located, Failed> {
+    fn value(&mut self) -> Result<Located, Error> {
         let line = self.text.line();
         let mut row = Vec::new();
         self.pass(ValueEnd::default(), Some(&mut row))?;
@@ -107,7 +107,7 @@ impl JsonValues {
     }
 
     /// Consumes text up to `end`, and appends it to `kept`.
-    fn pass(&mut self, mut end: ValueEnd, mut kept: Option<&mut Vec<u8>>) -> Result<(), Failed> {
+    fn pass(&mut self, mut end: ValueEnd, mut kept: Option<&mut Vec<u8>>) -> Result<(), Error> {
         let line = self.text.line();
         loop {
             let text = self.text.fill_buf().map_err(unreadable)?;
@@ -132,7 +132,7 @@ impl JsonValues {
 }
 
 impl Records for JsonValues {
-    fn next(&mut self) -> Result<Option<Located>, Failed> {
+    fn next(&mut self) -> Result<Option<Located>, Error> {
         loop {
             let token = self.next_token()?;
             let fault = |message| Err(malformed(self.text.line(), message));

@@ -16,7 +16,7 @@ use super::mapping::Mapping;
 use super::record::{FIELDS_MAX, Field, Record, compact, json_number};
 use super::text::{LineCounter, Text, utf8};
 use super::{BadRow, Located, ROW_BYTES_MAX, Records, malformed, quoted, too_long, unreadable};
-use crate::error::Failed;
+use crate::Error;
 
 const DELIMITERS: [u8; 4] = *b",;\t|";
 
@@ -42,7 +42,7 @@ pub(super) struct Table {
 }
 
 impl Table {
-    pub(super) fn open(mut text: Text, arguments: &InputArguments, mapping: &Mapping) -> Result<Self, Failed> {
+    pub(super) fn open(mut text: Text, arguments: &InputArguments, mapping: &Mapping) -> Result<Self, Error> {
         // Excel's hint: a first line such as `sep=;`.
         let hinted = match *text.peek().map_err(unreadable)? {
             [b's', b'e', b'p', b'=', delimiter, b'\r' | b'\n', ..] => text.skip_lines(1).map(|()| Some(delimiter))?,
@@ -127,7 +127,7 @@ impl Table {
 }
 
 impl Records for Table {
-    fn next(&mut self) -> Result<Option<Located>, Failed> {
+    fn next(&mut self) -> Result<Option<Located>, Error> {
         let mut row = ByteRecord::new();
         Ok(self.rows.next(&mut row)?.map(|(line, read)| (line, read.and_then(|()| self.record(&row)))))
     }
@@ -244,7 +244,7 @@ impl RawRows {
         Self { reader: reader(delimiter).from_reader(Recorder { text, kept: VecDeque::new() }), delimiter, lines }
     }
 
-    fn next(&mut self, row: &mut ByteRecord) -> Result<Option<Checked>, Failed> {
+    fn next(&mut self, row: &mut ByteRecord) -> Result<Option<Checked>, Error> {
         loop {
             let start = self.reader.position().byte();
             let read = self.reader.read_byte_record(row);

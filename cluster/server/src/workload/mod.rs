@@ -1,4 +1,4 @@
-//! Workloads of the embedded benchmark: each chooses the next operation and its key.
+//! Workloads of `stormglass bench --data`: each chooses the next operation and its key.
 //!
 //! ```text
 //!   fills        every key exactly once, in sequential or pseudo-random order
@@ -6,17 +6,27 @@
 //!   zipfian      the mixes of YCSB (Cooper et al., SoCC 2010): rank r is drawn with weight 1 / r^0.99, ranks are spread over
 //!                the keys; in mix d the newest key has rank 1
 //! ```
+//!
+//! `run.rs` applies one to an engine. They are here because this package is optimised, and the command line is not.
+
+mod ack_log;
+mod run;
+mod values;
+mod zipf;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use clap::ValueEnum;
 use engine::world::Rng;
 
-use crate::zipf::Zipf;
+pub use self::ack_log::Notes;
+pub use self::run::{Load, Tally, fill, is_filled, live_bytes};
+pub use self::values::{Values, pad_with_letters};
+pub use self::zipf::Zipf;
 
 /// A workload by name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Workload {
+pub enum Workload {
     /// Write every key once, in order.
     FillSequential,
     /// Write every key once, in random order.
@@ -45,7 +55,7 @@ pub(crate) enum Workload {
 
 /// What to do with a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Operation {
+enum Operation {
     Write(u64),
     Read(u64),
     /// A key between this one and the next.
@@ -55,7 +65,7 @@ pub(crate) enum Operation {
 }
 
 /// The key range and distribution, shared by all tasks.
-pub(crate) struct Chooser {
+pub struct Chooser {
     workload: Workload,
     keys: u64,
     /// Keys that were inserted so far, by the mixes that insert.
@@ -65,28 +75,28 @@ pub(crate) struct Chooser {
 
 impl Workload {
     /// Its name on the command line.
-    pub(crate) fn name(self) -> String {
+    pub fn name(self) -> String {
         self.to_possible_value().map(|value| value.get_name().to_string()).unwrap_or_default()
     }
 
     /// Whether it creates the keys instead of requiring them.
-    pub(crate) fn fills(self) -> bool {
+    pub fn fills(self) -> bool {
         matches!(self, Self::FillSequential | Self::FillRandom)
     }
 
     /// Whether several writes may go into one batch.
-    pub(crate) fn batches(self) -> bool {
+    pub fn batches(self) -> bool {
         self.fills() || self == Self::Overwrite
     }
 }
 
 impl Chooser {
-    pub(crate) fn new(workload: Workload, keys: u64) -> Self {
+    pub fn new(workload: Workload, keys: u64) -> Self {
         Self { workload, keys, inserted: AtomicU64::new(keys), zipf: Zipf::new(keys) }
     }
 
     /// Operation `number` of the run.
-    pub(crate) fn next(&self, number: u64, random: &mut Rng) -> Operation {
+    fn next(&self, number: u64, random: &mut Rng) -> Operation {
         match self.workload {
             Workload::FillSequential => Operation::Write(number % self.keys),
             Workload::FillRandom => Operation::Write(scattered(number % self.keys, self.keys)),

@@ -5,9 +5,9 @@
 //!   MongoDB    {"_id": {"$oid": "65e1"}, "n": {"$numberLong": "7"}}  ─▶   {"_id":"65e1","n":7}
 //! ```
 
+use crate::parse::base64;
+use crate::render::date_text;
 use serde_json::Value;
-use stormglass_server::parse::base64;
-use stormglass_server::render::date_text;
 use uuid::Uuid;
 
 use super::record::{Record, array, elements, json_number, members, object};

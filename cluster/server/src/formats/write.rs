@@ -5,6 +5,7 @@
 //!   {"key":"ada","document":{"n":1.0},"original":"{\n  \"n\": 1.0\n}"}            only if the document is not on one line
 //! ```
 
+use crate::render::{context_text, time_text};
 use bytes::Bytes;
 use serde_json::Value;
 use stormglass_node::cells::Address;
@@ -12,27 +13,26 @@ use stormglass_node::client::{BatchPut, Expiry};
 use stormglass_node::documents::check;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::text::without_mark;
-use stormglass_server::render::{context_text, time_text};
 
 use super::escape::{ESCAPED, escape};
 use super::mapping::exported_fields;
 use super::record::on_one_line;
 use super::{Format, Model};
-use crate::error::Failed;
+use crate::Error;
 
 /// Keeps no state, so that an export can resume at any row.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Encoder {
+pub struct Encoder {
     format: Format,
     model: Model,
 }
 
 impl Encoder {
-    pub(in crate::bulk) fn new(format: Format, model: Model) -> Self {
+    pub fn new(format: Format, model: Model) -> Self {
         Self { format, model }
     }
 
-    pub(crate) fn start(self) -> String {
+    pub fn start(self) -> String {
         match self.format {
             Format::Jsonl => String::new(),
             Format::Json => "[".to_string(),
@@ -41,12 +41,12 @@ impl Encoder {
         }
     }
 
-    pub(crate) fn end(self) -> &'static str {
+    pub fn end(self) -> &'static str {
         if self.format == Format::Json { "\n]\n" } else { "" }
     }
 
     /// Encodes keys and values. `is_first` says that no row precedes them.
-    pub(crate) fn rows(self, rows: &[BatchPut], is_first: bool) -> Result<Vec<u8>, Failed> {
+    pub fn rows(self, rows: &[BatchPut], is_first: bool) -> Result<Vec<u8>, Error> {
         let names = exported_fields(self.model);
         let delimiter = if self.format == Format::Tsv { b'\t' } else { b',' };
         let mut table =
@@ -67,13 +67,13 @@ impl Encoder {
     }
 
     /// In the order of [`exported_fields`].
-    fn fields(self, BatchPut { key, value, expiry, .. }: &BatchPut) -> Result<Vec<Bytes>, Failed> {
+    fn fields(self, BatchPut { key, value, expiry, .. }: &BatchPut) -> Result<Vec<Bytes>, Error> {
         if self.model != Model::Cells {
             let expires = if let Some(Expiry::At(time)) = expiry { time_text(time.micros) } else { String::new() };
             return Ok(vec![key.clone(), value.clone(), expires.into()]);
         }
         let Address { row, family, qualifier, timestamp } =
-            Address::of_key(key).map_err(|error| Failed::new(ErrorCode::Internal, error.to_string()))?;
+            Address::of_key(key).map_err(|error| Error::Refused(ErrorCode::Internal, error.to_string()))?;
         Ok(vec![row, family.into(), qualifier, timestamp.to_string().into(), value.clone()])
     }
 }

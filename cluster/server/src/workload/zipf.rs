@@ -6,15 +6,15 @@ use engine::world::Rng;
 const EXPONENT: f64 = 0.99;
 
 #[derive(Clone)]
-pub(crate) struct Zipf(rand_distr::Zipf<f64>);
+pub struct Zipf(rand_distr::Zipf<f64>);
 
 impl Zipf {
     /// For the ranks below `count`. Without any, every draw is 0.
-    pub(crate) fn new(count: u64) -> Self {
+    pub fn new(count: u64) -> Self {
         Self(rand_distr::Zipf::new(count.max(1) as f64, EXPONENT).expect("the count and the exponent are positive"))
     }
 
-    pub(crate) fn rank(&self, random: &mut Rng) -> u64 {
+    pub fn rank(&self, random: &mut Rng) -> u64 {
         random.sample(&self.0) as u64 - 1
     }
 }

@@ -8,7 +8,7 @@ use super::Format;
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Reading the file")]
-pub(crate) struct InputArguments {
+pub struct InputArguments {
     /// The file's format [default: detected].
     #[arg(long, value_name = "FORMAT", requires = "file")]
     pub(super) format: Option<Format>,
@@ -20,7 +20,7 @@ pub(crate) struct InputArguments {
     pub(super) key_separator: Option<String>,
     /// Like --key, with a new UUID for each row, in the order of the file.
     #[arg(long, requires = "file", group = "keying")]
-    pub(in crate::bulk) generate_keys: bool,
+    pub generate_keys: bool,
     /// Let a row replace an earlier one with the same key, instead of rejecting it.
     #[arg(long, requires = "file", conflicts_with = "generate_keys")]
     pub(super) last_wins: bool,

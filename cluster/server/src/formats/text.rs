@@ -8,7 +8,7 @@ use flate2::read::MultiGzDecoder;
 use stormglass_node::text::Decoded;
 
 use super::{BadRow, unreadable};
-use crate::error::Failed;
+use crate::Error;
 
 /// The size of the buffers, and of the text from which the format and the delimiter are detected.
 const BUFFER_BYTES: usize = 64 << 10;
@@ -35,7 +35,7 @@ pub(super) struct Text {
 
 impl Text {
     /// A byte order mark takes precedence over `encoding`.
-    pub(super) fn open(mut input: Box<dyn Read + Send>, encoding: Option<&'static Encoding>) -> Result<Self, Failed> {
+    pub(super) fn open(mut input: Box<dyn Read + Send>, encoding: Option<&'static Encoding>) -> Result<Self, Error> {
         let mut start = Vec::new();
         input.by_ref().take(8).read_to_end(&mut start).map_err(unreadable)?;
         if start.starts_with(GZIP) {
@@ -43,12 +43,12 @@ impl Text {
             input.by_ref().take(8).read_to_end(&mut start).map_err(unreadable)?;
         }
         if let Some((_, remedy)) = OTHER_FILES.iter().find(|(magic, _)| start.starts_with(magic)) {
-            return Err(Failed::usage(format!("the input {remedy}")));
+            return Err(Error::Invalid(format!("the input {remedy}")));
         }
         let input = Decoded::open_as(Cursor::new(start).chain(input), encoding.unwrap_or(UTF_8));
         let input = input.map_err(|error| match error.kind() {
             io::ErrorKind::InvalidData => {
-                Failed::usage(format!("the input is not text: {error}, or name its --encoding"))
+                Error::Invalid(format!("the input is not text: {error}, or name its --encoding"))
             }
             _ => unreadable(error),
         })?;
@@ -56,7 +56,7 @@ impl Text {
         if let Some(given) = encoding.filter(|given| *given != found && ![UTF_16LE, UTF_16BE].contains(given)) {
             let found = found.name();
             let given = given.name();
-            return Err(Failed::usage(format!("the input is marked as {found}, not {given}; leave out --encoding")));
+            return Err(Error::Invalid(format!("the input is marked as {found}, not {given}; leave out --encoding")));
         }
         Ok(Self { input: Box::new(input), buffer: Vec::new(), consumed: 0, lines: LineCounter::at(1) })
     }
@@ -79,7 +79,7 @@ impl Text {
         Ok(&self.buffer)
     }
 
-    pub(super) fn skip_lines(&mut self, count: u64) -> Result<(), Failed> {
+    pub(super) fn skip_lines(&mut self, count: u64) -> Result<(), Error> {
         let wanted = self.line().saturating_add(count);
         while let Some(&byte) = self.fill_buf().map_err(unreadable)?.first() {
             if self.line() >= wanted && !(self.lines.is_after_return && byte == b'\n') {

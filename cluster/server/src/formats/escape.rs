@@ -8,9 +8,9 @@
 //!
 //! The last column lists what was done, so an apostrophe that belongs to the user's text is never removed.
 
+use crate::parse::base64;
+use crate::render::context_text;
 use bytes::Bytes;
-use stormglass_server::parse::base64;
-use stormglass_server::render::context_text;
 
 use super::quoted;
 

@@ -21,7 +21,7 @@ struct Options {
     input: InputArguments,
 }
 
-fn read(text: &[u8], options: &str, model: Model) -> (Vec<Row>, Option<Failed>) {
+fn read(text: &[u8], options: &str, model: Model) -> (Vec<Row>, Option<Error>) {
     let Options { file, input } = Options::parse_from(["import"].into_iter().chain(options.split(' ')));
     let mut rows = Vec::new();
     let source: Box<dyn Read + Send> = Box::new(Cursor::new(text.to_vec()));
@@ -46,7 +46,7 @@ pub(super) fn listed(text: impl AsRef<[u8]>, options: &str, model: Model) -> Vec
             puts.map_or_else(|bad| vec![format!("{line}: {}", bad.message)], |puts| puts.iter().map(show).collect()),
         );
     }
-    lines.extend(failed.map(|failed| failed.message().to_string()));
+    lines.extend(failed.map(|failed| failed.to_string()));
     lines
 }
 
@@ -106,7 +106,7 @@ fn a_row_without_an_end_is_not_read_beyond_the_limit() {
     for start in ["key,value\na,\"", "\n{\"key\":\"", "[\n{\"key\":\""] {
         let endless: Box<dyn Read + Send> = Box::new(start.as_bytes().chain(io::repeat(b'x')));
         let mut reader = Reader::new((endless, Path::new("-")), &InputArguments::default(), Model::Values, 0).unwrap();
-        assert!(reader.next_row().unwrap_err().message().starts_with("line 2: the row is longer than 32 MiB"));
+        assert!(reader.next_row().unwrap_err().to_string().starts_with("line 2: the row is longer than 32 MiB"));
     }
 }
 

@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::arguments::InputArguments;
 use super::record::{Field, Record};
 use super::{BadRow, quoted, wrappers};
-use crate::error::Failed;
+use crate::Error;
 
 pub(super) enum Keys {
     Fields {
@@ -23,9 +23,9 @@ pub(super) enum Keys {
 }
 
 impl Keys {
-    pub(super) fn new(arguments: &InputArguments, now_micros: u64) -> Result<Self, Failed> {
+    pub(super) fn new(arguments: &InputArguments, now_micros: u64) -> Result<Self, Error> {
         if arguments.key_separator.is_some() && arguments.key.len() < 2 {
-            return Err(Failed::usage("--key-separator needs several --key fields"));
+            return Err(Error::Invalid("--key-separator needs several --key fields".to_string()));
         }
         let separator = arguments.key_separator.clone().unwrap_or_else(|| "/".to_string());
         let fields = Self::Fields { names: arguments.key.clone(), separator };

@@ -23,7 +23,6 @@ mod text;
 mod wrappers;
 mod write;
 
-use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
@@ -32,23 +31,22 @@ use serde::{Deserialize, Serialize};
 use stormglass_node::client::BatchPut;
 use stormglass_node::documents::path_steps;
 use stormglass_node::limits::LimitError;
-use stormglass_node::outcome::{Error, ErrorCode};
+use stormglass_node::outcome::{self, ErrorCode};
 
-pub(super) use self::arguments::InputArguments;
+pub use self::arguments::InputArguments;
 use self::json::{JsonLines, JsonValues};
 use self::mapping::Mapping;
 use self::record::{Field, Record};
 use self::table::Table;
-pub(super) use self::write::Encoder;
-use super::checkpoint::file_failed;
-use crate::error::Failed;
+pub use self::write::Encoder;
+use crate::Error;
 
 /// The longest row of a file. It has room for the largest value with every byte escaped.
 const ROW_BYTES_MAX: usize = 32 << 20;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Format {
+pub enum Format {
     /// One JSON object per line.
     #[value(alias = "ndjson")]
     Jsonl,
@@ -62,24 +60,24 @@ pub(super) enum Format {
 
 impl Format {
     /// The format that a name states, such as `users.csv.gz`.
-    pub(super) fn of_extension(path: &Path) -> Option<Self> {
+    pub fn of_extension(path: &Path) -> Option<Self> {
         Self::from_str(&extensions(path).0, true).ok()
     }
 
-    pub(super) fn is_table(self) -> bool {
+    pub fn is_table(self) -> bool {
         matches!(self, Self::Csv | Self::Tsv)
     }
 }
 
 /// A name's extension in lower case, and whether `.gz` follows it.
-pub(super) fn extensions(path: &Path) -> (String, bool) {
+pub fn extensions(path: &Path) -> (String, bool) {
     let of = |path: &Path| path.extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
     if of(path) == "gz" { (of(&path.with_extension("")), true) } else { (of(path), false) }
 }
 
 /// What the rows of a keyspace are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Model {
+pub enum Model {
     Values,
     /// One row for each sibling of a key.
     Siblings,
@@ -89,17 +87,17 @@ pub(super) enum Model {
 
 /// A row of the input.
 #[derive(Debug)]
-pub(super) struct Row {
+pub struct Row {
     /// The line on which it starts, from 1.
-    pub(super) line: u64,
-    pub(super) puts: Result<Vec<BatchPut>, BadRow>,
+    pub line: u64,
+    pub puts: Result<Vec<BatchPut>, BadRow>,
 }
 
 /// Why a row cannot be imported. The rows after it can still be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct BadRow {
-    pub(super) code: ErrorCode,
-    pub(super) message: String,
+pub struct BadRow {
+    pub code: ErrorCode,
+    pub message: String,
 }
 
 impl From<String> for BadRow {
@@ -108,15 +106,15 @@ impl From<String> for BadRow {
     }
 }
 
-impl From<Error> for BadRow {
-    fn from(failure: Error) -> Self {
+impl From<outcome::Error> for BadRow {
+    fn from(failure: outcome::Error) -> Self {
         Self { code: failure.code, message: failure.message }
     }
 }
 
 impl From<LimitError> for BadRow {
     fn from(error: LimitError) -> Self {
-        Error::from(error).into()
+        outcome::Error::from(error).into()
     }
 }
 
@@ -125,11 +123,11 @@ type Located = (u64, Result<Record, BadRow>);
 
 /// Splits text into records. After an error, the start of the next record is unknown, so reading must stop.
 trait Records: Send {
-    fn next(&mut self) -> Result<Option<Located>, Failed>;
+    fn next(&mut self) -> Result<Option<Located>, Error>;
 }
 
 /// Reads the rows of a file.
-pub(super) struct Reader {
+pub struct Reader {
     records: Box<dyn Records>,
     mapping: Mapping,
     /// `None` if a key may repeat, or cannot.
@@ -139,22 +137,22 @@ pub(super) struct Reader {
     /// Whether the first record may turn out to be an object around the rows.
     may_be_wrapped: bool,
     /// What was read to find out that it is not.
-    ahead: Option<Result<Option<Located>, Failed>>,
+    ahead: Option<Result<Option<Located>, Error>>,
     rows: u64,
     notices: Vec<String>,
 }
 
 impl Reader {
     /// `path` only hints at the format. `now_micros` is the timestamp of cells that have none.
-    pub(super) fn new(
+    pub fn new(
         (input, path): (Box<dyn Read + Send>, &Path),
         arguments: &InputArguments,
         model: Model,
         now_micros: u64,
-    ) -> Result<Self, Failed> {
+    ) -> Result<Self, Error> {
         if arguments.last_wins && model == Model::Siblings {
-            return Err(Failed::usage(
-                "--last-wins does not apply to a keyspace with siblings, where each row adds one",
+            return Err(Error::Invalid(
+                "--last-wins does not apply to a keyspace with siblings, where each row adds one".to_string(),
             ));
         }
         let mapping = Mapping::new(arguments, model, now_micros)?;
@@ -162,23 +160,25 @@ impl Reader {
         text.skip_lines(arguments.skip_lines)?;
         let start = text.peek().map_err(unreadable)?;
         if start.get(257..262) == Some(b"ustar") && start.contains(&0) {
-            return Err(Failed::usage("the input is a tar archive; unpack it"));
+            return Err(Error::Invalid("the input is a tar archive; unpack it".to_string()));
         }
         let format = arguments.format.unwrap_or_else(|| guess_format(start.trim_ascii_start(), path));
         if !format.is_table() && (arguments.delimiter.is_some() || !arguments.types.is_empty() || arguments.nest) {
-            return Err(Failed::usage("--delimiter, --type and --nest apply only to CSV, and the input is JSON"));
+            return Err(Error::Invalid(
+                "--delimiter, --type and --nest apply only to CSV, and the input is JSON".to_string(),
+            ));
         }
         let within = arguments
             .rows
             .as_deref()
             .map(path_steps)
             .transpose()
-            .map_err(|error| Failed::usage(format!("--rows: {error}")))?;
+            .map_err(|error| Error::Invalid(format!("--rows: {error}")))?;
         let may_be_wrapped = within.is_none() && !format.is_table();
         let mut notices = Vec::new();
         let records: Box<dyn Records> = match (format, within) {
             (Format::Csv | Format::Tsv, Some(_)) => {
-                return Err(Failed::usage("--rows applies only to JSON, and the input is CSV"));
+                return Err(Error::Invalid("--rows applies only to JSON, and the input is CSV".to_string()));
             }
             (Format::Jsonl, None) => Box::new(JsonLines::new(text)),
             (Format::Json | Format::Jsonl, within) => Box::new(JsonValues::new(text, within.unwrap_or_default())),
@@ -217,7 +217,7 @@ impl Reader {
     }
 
     /// Returns `None` at the end of the input.
-    pub(super) fn next_row(&mut self) -> Result<Option<Row>, Failed> {
+    pub fn next_row(&mut self) -> Result<Option<Row>, Error> {
         let Some((line, record)) = self.ahead.take().unwrap_or_else(|| self.records.next())? else { return Ok(None) };
         if std::mem::take(&mut self.may_be_wrapped)
             && let Ok(record) = &record
@@ -245,7 +245,7 @@ impl Reader {
     }
 
     /// What the user should know about how the file is read.
-    pub(super) fn take_notices(&mut self) -> Vec<String> {
+    pub fn take_notices(&mut self) -> Vec<String> {
         std::mem::take(&mut self.notices)
     }
 
@@ -303,18 +303,18 @@ fn guess_format(start: &[u8], path: &Path) -> Format {
 }
 
 /// A fault after which the rest of the input cannot be read.
-fn malformed(line: u64, message: &str) -> Failed {
-    Failed::usage(format!("line {line}: {message}"))
+fn malformed(line: u64, message: &str) -> Error {
+    Error::Invalid(format!("line {line}: {message}"))
 }
 
-fn too_long(line: u64, hint: &str) -> Failed {
+fn too_long(line: u64, hint: &str) -> Error {
     let reason = format!("line {line}: the row is longer than {} MiB; {hint}", ROW_BYTES_MAX >> 20);
-    Failed::new(ErrorCode::ValueTooLarge, reason)
+    Error::Refused(ErrorCode::ValueTooLarge, reason)
 }
 
-fn unreadable(error: io::Error) -> Failed {
+fn unreadable(error: io::Error) -> Error {
     let reason = format!("cannot read the input: {error}");
-    if error.kind() == io::ErrorKind::InvalidData { Failed::usage(reason) } else { Failed::environment(reason) }
+    if error.kind() == io::ErrorKind::InvalidData { Error::Invalid(reason) } else { Error::Unavailable(reason) }
 }
 
 /// The start of a user's text, for a message.
@@ -322,18 +322,4 @@ fn quoted(text: &str) -> String {
     let start: String = text.chars().take(40).collect();
     let ellipsis = if start.len() < text.len() { "..." } else { "" };
     format!("`{}{ellipsis}`", start.replace('\n', "\\n").replace('\r', "\\r").replace('\t', "\\t"))
-}
-
-/// Opens a file, or standard input for `-`. Also returns the size of a regular file.
-pub(super) fn open_input(path: &Path) -> Result<(Box<dyn Read + Send>, Option<u64>), Failed> {
-    if path.as_os_str() == "-" {
-        return Ok((Box::new(io::stdin()), None));
-    }
-    let open = || {
-        let file = File::open(path)?;
-        let metadata = file.metadata()?;
-        if metadata.is_dir() { Err(io::ErrorKind::IsADirectory.into()) } else { Ok((file, metadata)) }
-    };
-    let (file, metadata) = open().map_err(|error| file_failed(path, &error))?;
-    Ok((Box::new(file), metadata.is_file().then_some(metadata.len())))
 }

@@ -8,24 +8,21 @@
 //! Each line is one write call, so a system call trace shows when each write was acknowledged. Keys and values are text without tabs.
 
 use std::fs::File;
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use engine::Sequence;
 
-use crate::error::Failed;
-
 /// Notes that are being written.
-pub(super) struct Notes {
+pub struct Notes {
     file: File,
     writes: AtomicU64,
 }
 
 impl Notes {
-    pub(super) fn create(path: &Path) -> Result<Self, Failed> {
-        let file = File::create(path).map_err(|error| Failed::environment(format!("{}: {error}", path.display())))?;
-        Ok(Self { file, writes: AtomicU64::new(0) })
+    pub fn create(path: &Path) -> io::Result<Self> {
+        Ok(Self { file: File::create(path)?, writes: AtomicU64::new(0) })
     }
 
     /// Records a write before it is made, and returns its number.

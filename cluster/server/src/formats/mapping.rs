@@ -6,6 +6,7 @@
 //!   --key --family     {"id": "ada", "city": "London"}        each other field is a cell
 //! ```
 
+use crate::parse::{self, base64};
 use bytes::Bytes;
 use engine::world::WallTime;
 use serde_json::Value;
@@ -14,7 +15,6 @@ use stormglass_node::client::{BatchPut, Expiry};
 use stormglass_node::documents::path_steps;
 use stormglass_node::limits::{check_key, check_value};
 use stormglass_node::text::without_mark;
-use stormglass_server::parse::{self, base64};
 
 use super::arguments::InputArguments;
 use super::escape::ESCAPED;
@@ -23,7 +23,7 @@ use super::nesting::nested;
 use super::record::{Field, Record, compact, object, on_one_line};
 use super::text::utf8;
 use super::{BadRow, Model, ROW_BYTES_MAX, quoted};
-use crate::error::Failed;
+use crate::Error;
 
 /// Early 1973, in microseconds since 1970.
 const DATE_MICROS_MIN: u64 = 10_u64.pow(14);
@@ -54,18 +54,18 @@ fn accepted_fields(model: Model) -> &'static [&'static str] {
 }
 
 impl Mapping {
-    pub(super) fn new(arguments: &InputArguments, model: Model, now_micros: u64) -> Result<Self, Failed> {
+    pub(super) fn new(arguments: &InputArguments, model: Model, now_micros: u64) -> Result<Self, Error> {
         if !arguments.stores_whole_rows() {
             return Ok(Self::Exported { model, now_micros });
         }
         let keys = Keys::new(arguments, now_micros)?;
         match (arguments.family.clone(), model) {
             (Some(family), Model::Cells) => {
-                check_family_name(&family).map_err(|error| Failed::usage(error.to_string()))?;
+                check_family_name(&family).map_err(|error| Error::Invalid(error.to_string()))?;
                 Ok(Self::Cells { keys, family, time: arguments.time.clone(), now_micros })
             }
-            (None, Model::Cells) => Err(Failed::usage("in a wide keyspace, --key needs --family")),
-            (Some(_), _) => Err(Failed::usage("--family applies only to a wide keyspace")),
+            (None, Model::Cells) => Err(Error::Invalid("in a wide keyspace, --key needs --family".to_string())),
+            (Some(_), _) => Err(Error::Invalid("--family applies only to a wide keyspace".to_string())),
             (None, _) => Ok(Self::Whole { keys, nests: arguments.nest }),
         }
     }
