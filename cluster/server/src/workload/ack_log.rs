@@ -21,6 +21,7 @@ pub struct Notes {
 }
 
 impl Notes {
+    /// Creates the file, or empties it.
     pub fn create(path: &Path) -> io::Result<Self> {
         Ok(Self { file: File::create(path)?, writes: AtomicU64::new(0) })
     }

@@ -91,6 +91,7 @@ impl Workload {
 }
 
 impl Chooser {
+    /// Chooses among the keys below `keys`, which must not be 0.
     pub fn new(workload: Workload, keys: u64) -> Self {
         Self { workload, keys, inserted: AtomicU64::new(keys), zipf: Zipf::new(keys) }
     }

@@ -16,6 +16,7 @@ pub struct Values {
 }
 
 impl Values {
+    /// `compressible` is the percentage of each value that is not random, up to 100.
     pub fn new(value_bytes: usize, compressible: u8, mut random: Rng) -> Self {
         let mut pool = Vec::with_capacity(POOL_BYTES + value_bytes);
         while pool.len() < POOL_BYTES + value_bytes {

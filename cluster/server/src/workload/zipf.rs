@@ -5,6 +5,7 @@ use engine::world::Rng;
 
 const EXPONENT: f64 = 0.99;
 
+/// A distribution of ranks.
 #[derive(Clone)]
 pub struct Zipf(rand_distr::Zipf<f64>);
 
@@ -14,6 +15,7 @@ impl Zipf {
         Self(rand_distr::Zipf::new(count.max(1) as f64, EXPONENT).expect("the count and the exponent are positive"))
     }
 
+    /// Draws a rank; 0 is the most popular.
     pub fn rank(&self, random: &mut Rng) -> u64 {
         random.sample(&self.0) as u64 - 1
     }

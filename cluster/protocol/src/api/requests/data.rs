@@ -31,6 +31,7 @@ pub struct Put {
 }
 
 impl Put {
+    /// Leaves out `options.keeps_expiry`.
     pub fn new(message: ClientPut, options: WriteOptions) -> Self {
         Self { message, schema_version: options.schema_version, expiry: options.expiry.map(Into::into) }
     }
